@@ -6,6 +6,7 @@ import { benchMillionKeys } from './cases/million-keys.ts';
 import { benchTargets } from './cases/targets.ts';
 import { benchAuth, benchThroughput } from './cases/throughput.ts';
 import { benchWatches } from './cases/watch.ts';
+import { benchConditions } from './conditions/command.ts';
 import { benchDisk } from './disk/command.ts';
 import { writeFigures } from './figures/page.ts';
 import { compareFiles } from './harness/compare.ts';
@@ -18,6 +19,7 @@ import { benchSweep } from './sweep/sweep.ts';
 
 const COMMANDS = [
 	{ name: 'suite', run: benchSuite, about: 'regressions against the last release, and the figures of docs/reference/performance.md' },
+	{ name: 'conditions', run: benchConditions, about: 'real packet loss, thin links, partitions, and slow and fast disks' },
 	{ name: 'load', run: benchLoad, about: 'single loads: the Kubernetes mix, puts and gets' },
 	{ name: 'scale', run: benchScale, about: 'stores of 8 and 30 GB of Kubernetes objects' },
 	{ name: 'disk', run: benchDisk, about: 'the Kubernetes mix on disks with an IOPS limit' },

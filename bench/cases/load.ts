@@ -1,7 +1,8 @@
 /** `npm run bench -- load`: runs the given loads of the stock client on the given systems. It does not build the product or write a result file. */
 
+import { IMPAIRMENTS, impair, layoutFor } from '../harness/impairments.ts';
 import { LOAD_KINDS, parseLoad } from '../harness/loads.ts';
-import { DATA_ROOT, integer, type Option, parseOptions, SEED, TLS, timing, toggle } from '../harness/options.ts';
+import { DATA_ROOT, integer, number, type Option, parseOptions, SEED, TLS, timing, toggle } from '../harness/options.ts';
 import { spread } from '../harness/results.ts';
 import { describeSample, FIGURES, type Figure, type Sample } from '../harness/sample.ts';
 import { CONNECTIONS, withSession } from '../harness/session.ts';
@@ -19,6 +20,8 @@ const OPTIONS = {
 	tls: TLS,
 	restart: toggle('restart the cluster after it was filled'),
 	...timing({ runs: 1, seconds: 3, warmup: 2 }),
+	rtt: number(null, 0, 'between members, in milliseconds; needs root'),
+	...IMPAIRMENTS,
 	seed: SEED,
 	dataRoot: DATA_ROOT,
 };
@@ -34,11 +37,15 @@ export async function benchLoad(args: readonly string[]): Promise<void> {
 	const samples = loads.map(() => systems.map((): Sample[] => []));
 	for (let run = options.runs; run > 0; run--) {
 		for (const [at, system] of systems.entries()) {
-			await withSession({ ...options, hasTls: options.tls, system }, async (session) => {
-				if (options.restart) {
+			await withSession({ ...options, ...layoutFor(options), hasTls: options.tls, system }, async (session) => {
+				const { network, volumes } = session.cluster;
+				if (options.restart || network !== null || volumes.length > 0) {
 					for (const load of loads) {
 						await session.fill(load);
 					}
+				}
+				await impair(session.cluster, options);
+				if (options.restart) {
 					await session.restart();
 				}
 				for (const [i, load] of loads.entries()) {

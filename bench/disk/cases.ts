@@ -3,8 +3,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { Caller } from '../cases/caller.ts';
 import { FULL_LOAD_CLIENTS } from '../harness/loads.ts';
 import { secondsOf } from '../harness/session.ts';
+import type { DiskLimit } from '../harness/volume.ts';
 import type { DiskRun, Pace, Subject } from './subject.ts';
-import type { DiskLimit } from './volume.ts';
 
 type Step = (subject: Subject) => Promise<DiskRun>;
 
@@ -17,8 +17,8 @@ export interface DiskCase {
 	readonly steps: Readonly<Record<string, Step>>;
 }
 
-const SLOW: DiskLimit = { iops: 500, bytesPerSecond: 100e6 };
-const USUAL: DiskLimit = { iops: 3_000, bytesPerSecond: 125e6 };
+export const SLOW: DiskLimit = { iops: 500, bytesPerSecond: 100e6 };
+export const USUAL: DiskLimit = { iops: 3_000, bytesPerSecond: 125e6 };
 const LIGHT: Pace = { rate: 100 };
 const FULL: Pace = { clients: FULL_LOAD_CLIENTS };
 /** The share of the mix's requests that are writes. */
@@ -57,7 +57,7 @@ function steady({ rate, ...cycles }: Cycles & { readonly rate: number }): Pick<D
 }
 
 /** Each cycle begins with a compaction of the previous cycle's history. */
-function compacting(pace: Pace, { seconds, cycles }: Cycles): Step {
+export function compacting(pace: Pace, { seconds, cycles }: Cycles): Step {
 	return async (subject) => {
 		const notes: string[] = [];
 		await subject.untilCompactionIsDue(seconds);

@@ -1,8 +1,9 @@
 /** `npm run bench -- disk`: the Kubernetes mix on volumes with an IOPS limit. Writes the figures as JSON, and the latency over time as HTML. */
-import { setTimeout as pause } from 'node:timers/promises';
+
 import { integer, keysOf, list, parseOptions, SET_UP, someOf, type Values } from '../harness/options.ts';
 import { type Report, setUp } from '../harness/report.ts';
 import { grouped, type Measurement } from '../harness/results.ts';
+import { openSession } from '../harness/session.ts';
 import { STYLE, stepTable } from '../latency/html-report.ts';
 import { drawPlot, escapeText, evenTicks, logarithmicTicks } from '../latency/svg-plot.ts';
 import { CASES, type DiskCase } from './cases.ts';
@@ -14,8 +15,6 @@ const OPTIONS = {
 	runs: integer(3, 1, 'alternating runs'),
 	...SET_UP,
 };
-/** The writes of the aging reach the disk before it is throttled. */
-const SETTLE_MS = 3_000;
 
 export async function benchDisk(args: readonly string[]): Promise<void> {
 	const options = parseOptions('disk [options]     needs Linux, root, and 1 GB in /dev/shm for each member', OPTIONS, args);
@@ -36,11 +35,9 @@ async function runCase(name: keyof typeof CASES, { systems, runs, dataRoot }: Va
 	try {
 		for (const system of systems) {
 			report.progress.print(`${name}: aging the store of ${system}`);
-			const subject = await Subject.open({ system, dataRoot, members, memoryBytes });
+			const subject = new Subject(await openSession({ system, dataRoot, members, volume: { memoryBytes } }));
 			subjects.push(subject);
-			await subject.age();
-			await subject.writeHistory(history);
-			await pause(SETTLE_MS);
+			await subject.prepare(history);
 			if (limit !== null) {
 				subject.throttle(limit);
 			}
@@ -52,7 +49,7 @@ async function runCase(name: keyof typeof CASES, { systems, runs, dataRoot }: Va
 			});
 		}
 	} finally {
-		await Promise.all(subjects.map((subject) => subject.close()));
+		await Promise.all(subjects.map(({ session }) => session.close()));
 	}
 }
 

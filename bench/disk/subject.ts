@@ -1,22 +1,14 @@
 /** One system under `bench -- disk`: a cluster with an aged store on throttled volumes, and the measurement of the Kubernetes mix on it. */
-import { EventEmitter, once } from 'node:events';
 import { readFileSync, statfsSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Command, DriverResult, TimedRequest } from '../../test/support/loads/driver.ts';
+import type { Command, TimedRequest } from '../../test/support/loads/driver.ts';
 import { usageOf } from '../../test/support/processes/usage.ts';
-import { type BenchMember, WAIT_SECONDS_MAX } from '../harness/member.ts';
+import type { BenchMember } from '../harness/member.ts';
 import type { Measured } from '../harness/results.ts';
 import { megabytesOf } from '../harness/sample.ts';
-import { openSession, type Session } from '../harness/session.ts';
+import type { Session } from '../harness/session.ts';
+import type { DeviceCounts, DiskLimit, Volume } from '../harness/volume.ts';
 import type { Point } from '../latency/svg-plot.ts';
-import { type DeviceCounts, type DiskLimit, Volume } from './volume.ts';
-
-export interface SubjectOptions {
-	readonly system: string;
-	readonly dataRoot: string;
-	readonly members: number;
-	readonly memoryBytes: number | null;
-}
 
 export interface DiskRun extends Measured {
 	/** The longest request of each second, in milliseconds. */
@@ -29,6 +21,7 @@ const MIX: Command = { mode: 'mix', pageSize: 0, keepsHistory: true };
 /** Each round of the aging rewrites a quarter of the objects, and then compacts. */
 const AGING = { rounds: 4, revisions: 6_250 };
 const AGING_CLIENTS = 48;
+const SETTLE_MS = 3_000;
 const POLL_MS = 50;
 const STALL_REPORT = 'storage is stalled';
 
@@ -38,19 +31,21 @@ export class Subject {
 	readonly volumes: readonly Volume[];
 	#compactedAt = 0;
 
-	static async open(options: SubjectOptions): Promise<Subject> {
-		const volumes = Array.from({ length: options.members }, () => new Volume(options.memoryBytes));
-		return new Subject(await openSession({ ...options, member: (index) => volumes[index] ?? {} }), volumes);
-	}
-
-	private constructor(session: Session, volumes: readonly Volume[]) {
+	constructor(session: Session) {
 		this.name = session.name;
 		this.session = session;
-		this.volumes = volumes;
+		this.volumes = session.cluster.volumes;
+	}
+
+	/** Ages the store, leaves this many revisions for the first compaction, and waits until these writes have reached the disk. */
+	async prepare(history: number): Promise<void> {
+		await this.#age();
+		await this.writeHistory(history);
+		await pause(SETTLE_MS);
 	}
 
 	/** Scatters the store's free pages, as a long life does. */
-	async age(): Promise<void> {
+	async #age(): Promise<void> {
 		await this.session.driver.run({ mode: 'fill-mix' });
 		for (let round = 0; round < AGING.rounds; round++) {
 			await this.writeHistory(AGING.revisions);
@@ -62,7 +57,7 @@ export class Subject {
 	/** Runs the mix at full speed for this many revisions. */
 	async writeHistory(revisions: number, member: BenchMember = this.session.member): Promise<void> {
 		const goal = (await member.revision()) + revisions;
-		await this.#runDuring({ ...MIX, clients: AGING_CLIENTS }, async () => {
+		await this.session.runDuring({ ...MIX, clients: AGING_CLIENTS }, async () => {
 			while ((await member.revision()) < goal) {
 				await pause(POLL_MS);
 			}
@@ -111,7 +106,7 @@ export class Subject {
 		const termOf = async (): Promise<number> => Number((await leader.status()).raftTerm);
 		const before = { term: await termOf(), stalls: this.#stallReports };
 		const counted = this.startCounting();
-		const { write, requests, seconds, errors, timeline = [] } = await this.#runDuring({ ...MIX, ...pace, hasTimeline: true }, work);
+		const { write, requests, seconds, errors, timeline = [] } = await this.session.runDuring({ ...MIX, ...pace, hasTimeline: true }, work);
 		const figures = {
 			throughput: requests / seconds,
 			writeP50: write.p50,
@@ -127,23 +122,8 @@ export class Subject {
 		return { figures, errors, timeline: longestBySecond(timeline) };
 	}
 
-	async close(): Promise<void> {
-		await this.session.close();
-		for (const volume of this.volumes) {
-			volume.remove();
-		}
-	}
-
 	get #stallReports(): number {
 		return this.session.cluster.members.reduce((sum, { log }) => sum + readFileSync(log, 'utf8').split(STALL_REPORT).length - 1, 0);
-	}
-
-	async #runDuring(command: Command, work: () => Promise<unknown>): Promise<DriverResult> {
-		const { driver } = this.session;
-		const marks = new EventEmitter();
-		const worked = once(marks, 'begin').then(() => work().finally(() => driver.stopLoad()));
-		const [result] = await Promise.all([driver.run({ ...command, seconds: WAIT_SECONDS_MAX }, (mark) => marks.emit(mark)), worked]);
-		return result;
 	}
 }
 

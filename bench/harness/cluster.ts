@@ -1,22 +1,28 @@
-/** A cluster of quorate or etcd with new data directories, and optionally with delaying proxies between its members. */
+/** A cluster of quorate or etcd with new data directories, and optionally with delaying proxies, a packet network or volumes. */
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { MemberSet } from '../../test/support/members/member-set.ts';
 import type { DelayStats } from '../../test/support/network/delayed-pipe.ts';
 import { freePorts } from '../../test/support/network/free-ports.ts';
 import { type Link, seededRandom } from '../../test/support/network/link-delay.ts';
+import type { PacketNetwork } from '../../test/support/network/packet-network.ts';
 import { Relay } from '../../test/support/network/relay.ts';
 import { BenchMember, type MemberOptions, programOf } from './member.ts';
 import { ownerOf } from './socket-owner.ts';
+import { Volume, type VolumeOptions } from './volume.ts';
 
 /** Members are identified by their index. */
 export interface Layout {
 	/** Default: 1. */
 	readonly members?: number;
 	/** `directory` is the parent of the member's data directory. */
-	readonly member?: (index: number) => Pick<MemberOptions, 'flags' | 'env' | 'cgroups'> & { readonly directory?: string };
+	readonly member?: (index: number) => Pick<MemberOptions, 'flags' | 'env' | 'cgroups'> & { readonly directory?: string; readonly system?: string };
 	/** Adds the proxies. It is called for every chunk, so a link can change. */
 	readonly link?: (pair: readonly [number, number]) => Link;
+	/** Connects the members by a packet network instead of proxies. It needs root. */
+	readonly hasPackets?: boolean;
+	/** Gives each member a volume. It needs root. */
+	readonly volume?: VolumeOptions;
 	/** If true, the last member is not in the initial cluster. The caller adds it and starts it. */
 	readonly hasJoiner?: boolean;
 }
@@ -38,28 +44,42 @@ export class BenchCluster extends MemberSet<BenchMember> {
 	readonly held: DelayStats = { parts: 0, milliseconds: 0 };
 	/** The number of packet losses that the proxies have modelled. */
 	losses = 0;
+	network: PacketNetwork | null = null;
+	volumes: readonly Volume[] = [];
 	protected override readonly statusDeadlineMs = STATUS_DEADLINE_MS;
 	/** One for each dialed member, with its links by the index of the dialing member. */
 	readonly #proxies: { readonly proxy: Relay; readonly links: readonly (() => Link)[] }[] = [];
 
-	static async start(options: ClusterOptions): Promise<BenchCluster> {
-		const { members: count = 1, link, dataRoot, seed = 1 } = options;
-		const program = await programOf(options.system);
+	/** The cluster closes the network when it shuts down. */
+	static async start(options: ClusterOptions, network: PacketNetwork | null = null): Promise<BenchCluster> {
+		const { members: count = 1, link, volume, dataRoot, seed = 1 } = options;
+		const volumes = volume === undefined ? [] : Array.from({ length: count }, () => new Volume(volume));
 		mkdirSync(dataRoot, { recursive: true });
 		const root = mkdtempSync(resolve(dataRoot, 'cluster-'));
 		const [scheme, host] = options.tlsFiles ? ['https', TLS_HOST] : ['http', OWN_HOST];
 		const ports = await freePorts(3 * count);
 		const addresses = Array.from({ length: count }, (_, i) => {
 			const [clientPort = 0, peerPort = 0, proxyPort = 0] = ports.slice(3 * i);
-			return { name: `m${i}`, host, clientPort, peerPort, peerUrl: `${scheme}://${host}:${link === undefined ? peerPort : proxyPort}` };
+			const { address = host, enter = [] } = network?.host(i) ?? {};
+			return {
+				name: `m${i}`,
+				host: address,
+				enter,
+				clientPort,
+				peerPort,
+				peerUrl: `${scheme}://${address}:${link === undefined ? peerPort : proxyPort}`,
+			};
 		});
 		const founders = addresses.slice(0, options.hasJoiner === true ? -1 : count);
-		const members = addresses.map((own, i) => {
-			const { flags = [], env = {}, cgroups = [], directory: parent = root } = options.member?.(i) ?? {};
+		const members: BenchMember[] = [];
+		for (const [i, own] of addresses.entries()) {
+			const { flags = [], env = {}, cgroups = [], directory: parent = root, system = options.system } = { ...volumes[i], ...options.member?.(i) };
 			const paths = { directory: join(root, own.name), dataDirectory: join(parent, own.name, 'data') };
-			return new BenchMember({ ...options, ...own, ...paths, flags, env, cgroups, founders }, program);
-		});
+			members.push(new BenchMember({ ...options, ...own, ...paths, system, flags, env, cgroups, founders }, await programOf(system)));
+		}
 		const cluster = new BenchCluster(members, root);
+		cluster.network = network;
+		cluster.volumes = volumes;
 		try {
 			if (link !== undefined) {
 				await cluster.#openProxies(link, { host, seed });
@@ -87,6 +107,12 @@ export class BenchCluster extends MemberSet<BenchMember> {
 			throw new Error(`the cluster has no member ${index}`);
 		}
 		return member;
+	}
+
+	delayDisks(milliseconds: number): void {
+		for (const volume of this.volumes) {
+			volume.delay(milliseconds);
+		}
 	}
 
 	/** Resets the connections between two members, and returns their number. */
@@ -117,6 +143,10 @@ export class BenchCluster extends MemberSet<BenchMember> {
 		await super.shutDown();
 		for (const { proxy } of this.#proxies) {
 			proxy.close();
+		}
+		this.network?.close();
+		for (const volume of this.volumes) {
+			volume.remove();
 		}
 	}
 

@@ -12,7 +12,7 @@ export interface Machine {
 	readonly kernel: string;
 	readonly node: string;
 	readonly commit: string;
-	/** True if the working tree has uncommitted changes. */
+	/** True if the working tree has uncommitted changes, apart from results and pages. */
 	readonly isDirty: boolean;
 	readonly loadBefore: number;
 	readonly date: string;
@@ -27,7 +27,7 @@ export function describeMachine(dataRoot: string): Machine {
 		kernel: release(),
 		node: process.version,
 		commit: git('rev-parse', '--short', 'HEAD'),
-		isDirty: git('status', '--porcelain', '--untracked-files=no') !== '',
+		isDirty: git('status', '--porcelain', '--untracked-files=no', '--', '.', ':!bench/results', ':!test/results', ':!*.md') !== '',
 		loadBefore: loadavg()[0] ?? 0,
 		date: new Date().toISOString(),
 		filesystem: filesystemOf(resolve(dataRoot)),

@@ -1,7 +1,8 @@
 /** Extends the tests' member with the command line of a measured system, and with requests to its JSON gateway. */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { request } from 'node:http';
+import { request as httpRequest } from 'node:http';
+import { request as httpsRequest } from 'node:https';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { must } from '../../src/base/assert.ts';
@@ -9,7 +10,7 @@ import { buildEtcd } from '../../test/support/from-etcd/etcd-from-go.ts';
 import type { TlsFiles } from '../../test/support/loads/driver.ts';
 import { flagsOf, formatInitialCluster, Member, type MemberAddresses } from '../../test/support/members/member.ts';
 import type { ServerSpec } from '../../test/support/processes/server-process.ts';
-import { untilHealthy } from './health.ts';
+import { readTls, untilHealthy } from './health.ts';
 
 export const LAUNCHER = 'dist/src/cli/launcher.js';
 export const WAIT_SECONDS_MAX = 7_200;
@@ -31,13 +32,15 @@ export interface MemberOptions {
 	readonly peerUrl: string;
 	/** The initial cluster. A member that is not among them joins them. */
 	readonly founders: readonly Pick<MemberOptions, 'name' | 'peerUrl'>[];
-	/** Mutual TLS for clients and peers. Only the load generator can then send requests. */
+	/** Mutual TLS for clients and peers. */
 	readonly tlsFiles?: TlsFiles | null;
 	readonly quotaBytes?: number;
 	readonly flags?: readonly string[];
 	readonly env?: Readonly<Record<string, string>>;
 	/** The directories of the cgroups to run in. */
 	readonly cgroups?: readonly string[];
+	/** The command that enters the member's network namespace. */
+	readonly enter?: readonly string[];
 }
 
 /** The gateway sends 64-bit numbers as strings. */
@@ -59,7 +62,7 @@ export class BenchMember extends Member {
 
 	constructor(options: MemberOptions, program: Program) {
 		const addresses = addressesOf(options);
-		super(specOf(options, addresses, program), addresses);
+		super(specOf(options, addresses, program), addresses, options.tlsFiles ? readTls(options.tlsFiles) : null);
 		this.options = options;
 		this.endpoint = `${options.host}:${options.clientPort}`;
 	}
@@ -80,7 +83,9 @@ export class BenchMember extends Member {
 
 	/** Does not use `fetch`, whose timeout is shorter than a large compaction. */
 	async call<Response>(path: string, body: object = {}): Promise<Response> {
-		const options = { method: 'POST', agent: false, signal: AbortSignal.timeout(WAIT_SECONDS_MAX * 1_000) };
+		const { tlsFiles } = this.options;
+		const request = tlsFiles ? httpsRequest : httpRequest;
+		const options = { method: 'POST', agent: false, ...(tlsFiles && readTls(tlsFiles)), signal: AbortSignal.timeout(WAIT_SECONDS_MAX * 1_000) };
 		const [response] = await once(request(`${this.clientUrl}/v3/${path}`, options).end(JSON.stringify(body)), 'response');
 		const message = await text(response);
 		if (response.statusCode !== 200) {
@@ -127,6 +132,7 @@ function specOf(options: MemberOptions, addresses: MemberAddresses, program: Pro
 	const [command = '', ...args] = [
 		// The shell enters the cgroup before it becomes the server, so that all of the server's memory counts.
 		...cgroups.flatMap((cgroup) => ['sh', '-c', 'echo $$ > "$0" && exec "$@"', join(cgroup, 'cgroup.procs')]),
+		...(options.enter ?? []),
 		...program,
 		...flagsOf(addresses, { flags }, formatInitialCluster(isFounder ? founders : [...founders, options])),
 		...(tlsFiles ? tlsFlags(tlsFiles) : []),

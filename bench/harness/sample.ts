@@ -35,6 +35,10 @@ export const FIGURES = {
 	cpuTime: ['total CPU', 'ms'],
 	deviceWrites: ['device writes', '/s'],
 	deviceBytes: ['device throughput', 'MB/s'],
+	peerBytes: ['sent between members', 'kB'],
+	catchUp: ['current after', 's'],
+	startup: ['listening after', 's'],
+	wireRatio: ['catch-up without the start / time on the wire', ''],
 	failures: ['failed requests', ''],
 	elections: ['elections', ''],
 	stalls: ['stall reports', ''],
@@ -133,6 +137,6 @@ export function describeSample({ figures, lists, errors, threads }: Sample): str
 	return lines.map((line) => `    ${line}`).join('\n');
 }
 
-function sum(values: readonly number[]): number {
+export function sum(values: readonly number[]): number {
 	return values.reduce((total, value) => total + value, 0);
 }

@@ -2,7 +2,8 @@
 import { EventEmitter, once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { buildDriver, type Command, Driver, type DriverResult, type Mark, type TlsFiles } from '../../test/support/loads/driver.ts';
-import { TestPki } from '../../test/support/network/test-pki.ts';
+import { PacketNetwork } from '../../test/support/network/packet-network.ts';
+import { type TestCertificate, TestPki } from '../../test/support/network/test-pki.ts';
 import { usageOf } from '../../test/support/processes/usage.ts';
 import { BenchCluster, type ClusterOptions } from './cluster.ts';
 import { writtenBytes } from './disk-writes.ts';
@@ -45,10 +46,9 @@ export interface Timing {
 }
 
 export async function openSession(options: SessionOptions): Promise<Session> {
-	const secured = { ...options, tlsFiles: options.hasTls ? await certificates() : null };
 	// A failed build must not leave a cluster running.
 	buildDriver();
-	const session = new Session(secured, options.endpoints === undefined ? await BenchCluster.start(secured) : new BenchCluster([]));
+	const session = options.endpoints === undefined ? await startSession(options) : new Session(await withTls(options, null), new BenchCluster([]));
 	try {
 		await session.connect();
 		return session;
@@ -56,6 +56,24 @@ export async function openSession(options: SessionOptions): Promise<Session> {
 		await session.close();
 		throw error;
 	}
+}
+
+async function startSession(options: SessionOptions): Promise<Session> {
+	const network = options.hasPackets ? await PacketNetwork.open(options.members ?? 1, options.seed) : null;
+	try {
+		const secured = await withTls(options, network);
+		return new Session(secured, await BenchCluster.start(secured, network));
+	} catch (error) {
+		network?.close();
+		throw error;
+	}
+}
+
+async function withTls(options: SessionOptions, network: PacketNetwork | null): Promise<SessionOptions> {
+	if (!options.hasTls) {
+		return { ...options, tlsFiles: null };
+	}
+	return { ...options, tlsFiles: await (network === null ? certificates() : issue({ hosts: network.hosts.map(({ address }) => address) })) };
 }
 
 export async function withSession<T>(options: SessionOptions, use: (session: Session) => Promise<T>): Promise<T> {
@@ -93,8 +111,13 @@ export function withoutErrors<Result extends Pick<Sample, 'errors'>>(result: Res
 let issued: Promise<TlsFiles> | null = null;
 
 export function certificates(): Promise<TlsFiles> {
-	issued ??= TestPki.make().then(async (pki) => ({ ca: pki.ca, ...(await pki.issue('bench')) }));
+	issued ??= issue({});
 	return issued;
+}
+
+async function issue(wanted: TestCertificate): Promise<TlsFiles> {
+	const pki = await TestPki.make();
+	return { ca: pki.ca, ...(await pki.issue('bench', wanted)) };
 }
 
 export class Session {
@@ -186,6 +209,19 @@ export class Session {
 		const timed = once(marks, 'begin').then(() => secondsOf(() => work().finally(() => this.driver.stopLoad())));
 		const [sample, seconds] = await Promise.all([this.observe(load, { ...command, seconds: WAIT_SECONDS_MAX }, () => marks.emit('begin')), timed]);
 		return { sample, seconds };
+	}
+
+	/** Like `observeDuring`, but returns only the load generator's result, and does not sync the disk. */
+	async runDuring(command: Command, work: () => Promise<unknown>): Promise<DriverResult> {
+		const marks = new EventEmitter();
+		const loaded = this.driver.run({ ...command, seconds: WAIT_SECONDS_MAX }, (mark) => marks.emit(mark));
+		await Promise.race([once(marks, 'begin'), loaded]);
+		// The generator must have finished even if the work fails, or the next command would get this one's result.
+		await work().finally(() => {
+			this.driver.stopLoad();
+			return loaded;
+		});
+		return loaded;
 	}
 
 	/** Unlike `observe`, this does not sync the disk, which would block the link proxies. */

@@ -1,4 +1,5 @@
 /** Command-line options of the overview, which is `npm run bench -- latency`. */
+import { IMPAIRMENTS } from '../harness/impairments.ts';
 import { atLeast, integer, keysOf, list, number, oneOf, parseOptions, SET_UP, timing, toggle, type Values } from '../harness/options.ts';
 import { REQUESTS } from './requests.ts';
 
@@ -12,6 +13,7 @@ const OPTIONS = {
 	mixRate: number(300, 1, 'requests per second of mix'),
 	kills: integer(2, 0, 'failovers'),
 	slowDisk: number(0, 0, 'delay every fsync of one follower by this many milliseconds; quorate only'),
+	...IMPAIRMENTS,
 	...SET_UP,
 };
 export type OverviewOptions = Values<typeof OPTIONS>;
@@ -20,6 +22,9 @@ export function parseOverviewOptions(args: readonly string[]): OverviewOptions {
 	const options = parseOptions('latency [options]', OPTIONS, args);
 	if (options.slowDisk > 0 && (options.systems?.includes('etcd') ?? true)) {
 		throw new Error(`--slow-disk ${options.slowDisk} needs --systems without etcd, whose fsyncs cannot be delayed`);
+	}
+	if (options.slowDisk > 0 && options.diskLatency !== null) {
+		throw new Error(`--slow-disk ${options.slowDisk} cannot be combined with --disk-latency`);
 	}
 	return options;
 }

@@ -3,6 +3,7 @@
 import { resolve } from 'node:path';
 import { NO_DELAY } from '../../test/support/network/link-delay.ts';
 import { DiskFaults } from '../../test/support/storage/disk-faults.ts';
+import { impair, layoutFor } from '../harness/impairments.ts';
 import type { BenchMember } from '../harness/member.ts';
 import { openSession, type Session, withoutErrors } from '../harness/session.ts';
 import { pauses } from '../leadership/evaluate.ts';
@@ -26,7 +27,13 @@ export class Subject {
 		const { members, dataRoot, slowDisk } = options;
 		const link = { ...NO_DELAY };
 		const faults = Array.from({ length: slowDisk > 0 ? members : 0 }, () => new DiskFaults(resolve(dataRoot)));
-		const layout = { members, link: () => link, member: (i: number) => ({ env: faults[i]?.environment ?? {} }) };
+		const impaired = layoutFor(options);
+		const layout = {
+			...impaired,
+			members,
+			...(!impaired.hasPackets && { link: () => link }),
+			member: (i: number) => ({ env: faults[i]?.environment ?? {} }),
+		};
 		const session = await openSession({ ...layout, system, dataRoot, connections: members });
 		const { cluster } = session;
 		faults[cluster.members.indexOf(await cluster.follower())]?.begin({ kind: 'delay', calls: ['flush'], argument: slowDisk });
@@ -52,7 +59,7 @@ export class Subject {
 	}
 
 	async measure(name: RequestName, rtt: number): Promise<readonly Sample[]> {
-		this.#link.roundTrip = rtt;
+		await this.#setRtt(rtt);
 		const request: Request = REQUESTS[name];
 		if (request.isSpread) {
 			return this.#run(request, { rtt, at: 'all', members: this.session.cluster.members });
@@ -63,7 +70,7 @@ export class Subject {
 
 	/** Kills the leader while clients write to the followers, and returns the longest time without an acknowledged put for each kill. */
 	async failOver(rtt: number): Promise<readonly Sample[]> {
-		this.#link.roundTrip = rtt;
+		await this.#setRtt(rtt);
 		const trial = new Trial(this.session);
 		const spans = [];
 		for (let kill = 0; kill < this.#options.kills; kill++) {
@@ -78,6 +85,11 @@ export class Subject {
 			title: 'failover pause',
 			milliseconds,
 		}));
+	}
+
+	#setRtt(rtt: number): Promise<void> {
+		this.#link.roundTrip = rtt;
+		return impair(this.session.cluster, { ...this.#options, rtt });
 	}
 
 	async #run(request: Request, { rtt, at, members }: Pick<Sample, 'rtt' | 'at'> & { readonly members: readonly BenchMember[] }): Promise<Sample[]> {

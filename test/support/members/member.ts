@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { EXIT_CODES } from '../../../src/base/exit-codes.ts';
 import { makeTempDirectory } from '../cleanup.ts';
+import type { ClientTls } from '../clients/client-tls.ts';
 import { KvClient } from '../clients/kv-client.ts';
 import { freePorts } from '../network/free-ports.ts';
 import { Relay, TEST_RTT } from '../network/relay.ts';
@@ -52,12 +53,12 @@ export class Member extends ServerProcess {
 	readonly dataDir: string;
 	readonly client: KvClient;
 
-	constructor(spec: ServerSpec, addresses: MemberAddresses) {
+	constructor(spec: ServerSpec, addresses: MemberAddresses, tls: ClientTls | null = null) {
 		super(spec);
 		this.clientUrl = addresses.clientUrl;
 		this.peerUrl = addresses.peerUrl;
 		this.dataDir = addresses.dataDir;
-		this.client = new KvClient(addresses.clientUrl);
+		this.client = new KvClient(addresses.clientUrl, tls);
 	}
 }
 

@@ -6,6 +6,15 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { must } from '../../src/base/assert.ts';
+import { buildCProgram } from '../../test/support/processes/c-program.ts';
+
+export interface VolumeOptions {
+	/** The memory limit of the member on the volume. */
+	readonly memoryBytes?: number | null;
+	/** Allows `delay`. It needs FUSE and gcc. */
+	readonly hasLatency?: boolean;
+}
 
 export interface DiskLimit {
 	readonly iops: number;
@@ -31,17 +40,21 @@ export class Volume {
 	/** The cgroups that a member on this volume must join. The first one throttles the device. */
 	readonly cgroups: readonly string[];
 	readonly #device: string;
+	readonly #latencyFile: string | null;
 	/** The steps that undo the setup, in the order of the setup. */
 	readonly #undo: (() => void)[] = [() => rmdirSync(this.directory)];
 
-	constructor(memoryBytes: number | null) {
+	constructor({ memoryBytes = null, hasLatency = false }: VolumeOptions) {
 		process.once('exit', this.remove);
 		const name = basename(this.directory);
 		const image = join('/dev/shm', name);
 		writeFileSync(image, '');
 		this.#undo.push(() => rmSync(image));
 		truncateSync(image, VOLUME_BYTES);
-		this.#device = execFileSync('losetup', ['--find', '--show', image], { encoding: 'utf8' }).trim();
+		this.#latencyFile = hasLatency ? this.#mountDelayed(image) : null;
+		// Without direct I/O, a loop device would wait for one request at a time.
+		const mode = hasLatency ? ['--direct-io=on'] : [];
+		this.#device = execFileSync('losetup', ['--find', '--show', ...mode, image], { encoding: 'utf8' }).trim();
 		this.#undo.push(() => execFileSync('losetup', ['--detach', this.#device]));
 		execFileSync('mkfs.ext4', ['-q', '-N', '4096', '-E', 'lazy_itable_init=0,lazy_journal_init=0', this.#device]);
 		for (const [setting, value] of Object.entries(QUEUE_SETTINGS)) {
@@ -77,6 +90,11 @@ export class Volume {
 		}
 	}
 
+	/** Delays each read and write of the device. Unlike LD_PRELOAD, this also affects a Go program. */
+	delay(milliseconds: number): void {
+		writeFileSync(must(this.#latencyFile, 'a volume with latency'), Uint32Array.of(1_000 * milliseconds), { flag: 'r+' });
+	}
+
 	counts(): DeviceCounts {
 		const fields = readFileSync(this.#attribute('stat'), 'utf8').trim().split(/\s+/).map(Number);
 		const [reads = 0, , , , writes = 0, , writtenSectors = 0] = fields;
@@ -95,6 +113,17 @@ export class Volume {
 			undo();
 		}
 	};
+
+	/** Returns the file that controls the delay. */
+	#mountDelayed(image: string): string {
+		const control = `${image}.latency`;
+		writeFileSync(control, Uint32Array.of(0));
+		this.#undo.push(() => rmSync(control));
+		execFileSync(buildCProgram(join(import.meta.dirname, 'delayed-file.c')), [image, control]);
+		// A mount namespace that was created in the meantime keeps the loop device, and thus this file, open until the directory is removed.
+		this.#undo.push(() => execFileSync('umount', ['--lazy', image]));
+		return control;
+	}
 
 	#attribute(name: string): string {
 		return join('/sys/block', basename(this.#device), name);

@@ -1,0 +1,130 @@
+/** The cases of `bench -- conditions`. A case has one cluster for each system, on which its steps run in order. */
+import type { Shape } from '../../test/support/network/packet-network.ts';
+import { CASES as DISK_CASES } from '../disk/cases.ts';
+import { Subject } from '../disk/subject.ts';
+import type { SessionOptions } from '../harness/session.ts';
+import { catchUp, failOver, healPartition, NEARBY, SHORT_LOG } from './faults.ts';
+import {
+	busyThrottled,
+	compacted,
+	getBesideWriters,
+	load,
+	onDisk,
+	onLinks,
+	quietThrottled,
+	requests,
+	restarted,
+	type Step,
+	warmKeys,
+} from './steps.ts';
+
+/** `old` is the last release. In a `mixed` cluster, this build leads two followers of the last release. */
+export const SYSTEMS = ['etcd', 'own', 'old-own', 'mixed-own', 'single', 'old-single', 'mixed-single'] as const;
+export type System = (typeof SYSTEMS)[number];
+
+export interface Case extends Pick<SessionOptions, 'members' | 'hasTls' | 'hasPackets' | 'volume'> {
+	readonly systems: readonly System[];
+	readonly flags?: readonly string[];
+	/** If true, the case mostly waits, so its systems are measured at the same time. */
+	readonly isConcurrent?: boolean;
+	readonly prepare?: Step<unknown>;
+	readonly steps: Readonly<Record<string, Step>>;
+}
+
+/** The systems whose figures are published. */
+export const COMPARED = ['etcd', 'own', 'single'] as const;
+const RELEASES = ['own', 'old-own', 'single', 'old-single'] as const;
+const NETWORK = { members: 3, hasPackets: true };
+const DISTANT: Shape = { roundTrip: 20 };
+const JITTERY: Shape = { roundTrip: 80, jitter: 20 };
+const FAST_DISK = {
+	systems: ['etcd', ...RELEASES],
+	steps: { 'full-mix': load('mix@full', 5), 'lone-writer': compacted(load('put@1', 3, 1)) },
+} as const;
+
+export const CASES = {
+	loss: {
+		...NETWORK,
+		systems: COMPARED,
+		prepare: load('mix@full', 10),
+		steps: {
+			'5%': compacted(onLinks({ ...NEARBY, loss: 0.05 }, load('mix@100/s', 15))),
+			'1%': onLinks({ ...NEARBY, loss: 0.01 }, load('mix@100/s', 10)),
+		},
+	},
+	'no-loss': {
+		...NETWORK,
+		systems: SYSTEMS.filter((system) => system !== 'etcd'),
+		prepare: warmKeys(4),
+		steps: {
+			'2ms': onLinks(NEARBY, requests('all', { mode: 'put-or-get', rate: 200 }, 3)),
+			// Only a quiet connection waits for delayed ACKs, which can cause needless retransmissions.
+			'2ms-quiet': onLinks(NEARBY, requests('all', { mode: 'put', rate: 10 }, 3)),
+			'80ms': onLinks(JITTERY, requests('all', { mode: 'put-or-get', rate: 200 }, 4)),
+			'2ms-catch-up': catchUp({ kind: 'entries', megabytes: 5, link: NEARBY }),
+			'80ms-catch-up': catchUp({ kind: 'entries', megabytes: 5, link: JITTERY }),
+		},
+	},
+	'thin-entries': thin('entries'),
+	'thin-snapshot': thin('snapshot'),
+	'thin-entries-tls-lan': withTlsAndLan(thin('entries')),
+	'thin-snapshot-tls-lan': withTlsAndLan(thin('snapshot')),
+	failover: { ...NETWORK, systems: ['etcd', ...RELEASES], prepare: warmKeys(1), steps: { cut: failOver('cut'), kill: failOver('kill') } },
+	partition: { ...NETWORK, systems: RELEASES, isConcurrent: true, steps: { heal: healPartition } },
+	distance: {
+		...NETWORK,
+		systems: COMPARED,
+		prepare: warmKeys(6),
+		steps: {
+			'follower-put': onLinks(DISTANT, requests('follower', { mode: 'put', clients: 1 }, 1.5)),
+			'follower-get': onLinks(DISTANT, requests('follower', { mode: 'get', clients: 1 }, 1.5)),
+			'leader-put': onLinks(DISTANT, requests('leader', { mode: 'put', clients: 1 }, 1.5)),
+			'leader-renew': onLinks(DISTANT, requests('leader', { mode: 'renew', clients: 1 }, 1.5)),
+			'nearby-leader-put': onLinks(NEARBY, requests('leader', { mode: 'put', clients: 1 }, 3)),
+		},
+	},
+	'disk-reads': {
+		systems: COMPARED,
+		volume: { hasLatency: true },
+		prepare: warmKeys(3),
+		steps: { '2ms': onDisk(2, getBesideWriters), '8ms': onDisk(8, getBesideWriters) },
+	},
+	'disk-mix': {
+		systems: COMPARED,
+		volume: { hasLatency: true },
+		prepare: load('mix@full', 6),
+		steps: { '2ms': compacted(onDisk(2, load('mix@500/s', 10))) },
+	},
+	iops: {
+		systems: COMPARED,
+		volume: {},
+		prepare: (session) => new Subject(session).prepare(DISK_CASES['3000-iops'].history ?? 0),
+		steps: { busy: busyThrottled, quiet: quietThrottled },
+	},
+	'fast-one': { ...FAST_DISK, prepare: load('mix@full', 6) },
+	'fast-three': { ...FAST_DISK, members: 3, hasTls: true, prepare: load('mix@full', 10) },
+	moderate: {
+		members: 3,
+		hasTls: true,
+		systems: COMPARED,
+		prepare: load('mix@full', 10),
+		steps: { mix: compacted(load('mix@500/s', 10)), restart: restarted(load('mix@300/s', 10, 0)) },
+	},
+	values: { systems: COMPARED, steps: { get: load('get@100', 3, 1.5), 'large-put': compacted(load('large-put@4', 3)) } },
+} as const satisfies Readonly<Record<string, Case>>;
+export type CaseName = keyof typeof CASES;
+
+function thin(kind: 'entries' | 'snapshot'): Case {
+	const link = (megabits: number): Shape => ({ ...NEARBY, megabits });
+	const steps = {
+		'1mbit': catchUp({ kind, megabytes: 3, link: link(1) }),
+		'2mbit': catchUp({ kind, megabytes: 5, link: link(2) }),
+		...(kind === 'entries' && { '2mbit-burst': catchUp({ kind: 'burst', megabytes: 5, link: link(2) }) }),
+		'20mbit': catchUp({ kind, megabytes: 25, link: link(20) }),
+	};
+	return { ...NETWORK, systems: ['own', 'single'], isConcurrent: true, flags: kind === 'snapshot' ? SHORT_LOG : [], steps };
+}
+
+function withTlsAndLan(each: Case): Case {
+	return { ...each, hasTls: true, flags: [...(each.flags ?? []), '--tuning=lan'] };
+}
