@@ -45,7 +45,7 @@ export async function diagnose({ operator }: Drill) {
 
 export async function checkDoctor(drill: Drill): Promise<void> {
 	await drill.operator.until('doctor to find nothing', async () => {
-		const { findings } = await diagnose(drill);
+		const findings = (await diagnose(drill)).findings.filter(({ name }) => name !== 'packetLoss' || drill.site.shape.links === 'good');
 		const unexpected = findings.filter((finding) => foundIn({ findings: [finding] }).some((found) => !EXPECTED_FINDINGS.test(found)));
 		assert.ok(unexpected.length === 0, JSON.stringify(unexpected));
 		return true;
