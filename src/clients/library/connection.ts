@@ -248,14 +248,18 @@ export class Connection {
 
 	/** Detects a dead server. Without pings, calls to it would wait forever. */
 	#ping(): void {
-		if (this.ended || !this.#isReady || !this.#detectsHangs) {
+		// After a GOAWAY, Node sends no pings.
+		if (!this.open || !this.#isReady || !this.#detectsHangs) {
 			return;
 		}
-		const pingTimer = setTimeout(
-			() => this.#session.destroy(new Error(`${this.endpoint} did not respond to a ping within ${PING_TIMEOUT_MILLISECONDS} ms`)),
-			PING_TIMEOUT_MILLISECONDS,
-		).unref();
-		this.#session.ping(() => clearTimeout(pingTimer));
+		const { bytesRead } = this.#session.socket;
+		setTimeout(() => {
+			// Any data counts, because on a slow link the acknowledgment waits behind a large response.
+			if (!this.ended && this.#session.socket.bytesRead === bytesRead) {
+				this.#session.destroy(new Error(`${this.endpoint} did not respond to a ping within ${PING_TIMEOUT_MILLISECONDS} ms`));
+			}
+		}, PING_TIMEOUT_MILLISECONDS).unref();
+		this.#session.ping(() => {});
 	}
 }
 
