@@ -17,6 +17,8 @@ export interface ConfigurationCheck extends Problems, Pick<TlsCheck, 'peerTls'> 
 
 const NOT_GIVEN = "etcd's configuration and peer certificates: append -- and etcd's flags, or -- --config-file FILE";
 const ONLY_VARIABLES = "etcd's flags, because only the exported ETCD_* variables were given: append -- and any flags";
+/** Clients such as Calico use these names for their own settings. */
+const SHARED_WITH_CLIENTS = /^ETCD_(?:(?:CERT|KEY|CA|TRUSTED_CA)_FILE|DISCOVERY_SRV)$/;
 
 export async function checkConfiguration(given: Invocation): Promise<ConfigurationCheck> {
 	const exported = exportedVariables(given);
@@ -33,10 +35,11 @@ export async function checkConfiguration(given: Invocation): Promise<Configurati
 	if (!resolved.ok) {
 		return withoutConfig({ unchecked: [`etcd's configuration: ${resolved.problem.line}`] });
 	}
+	const omitted = given.argv.length === 0 ? [ONLY_VARIABLES] : [];
 	const loaded = loadConfig(resolved.value.argv, resolved.value.environment, resolved.value.readFile, () => true);
 	if (loaded.kind === 'error') {
 		const lines = [`etcd's configuration: ${loaded.line.replace(/^quorate: /, '')}`];
-		return withoutConfig(isUnreadable ? { unchecked: lines } : { blockers: lines });
+		return withoutConfig(isUnreadable ? { unchecked: lines } : { blockers: lines, unchecked: omitted });
 	}
 	if (loaded.kind !== 'serve') {
 		return withoutConfig({ unchecked: [NOT_GIVEN] });
@@ -44,7 +47,7 @@ export async function checkConfiguration(given: Invocation): Promise<Configurati
 	const { config, warnings } = loaded;
 	const { failures, unchecked, peerTls } = await checkTlsFiles(config);
 	const advised = unchecked.map((text) => `${text}: run quorate config check on that member's machine`);
-	return { config, peerTls, blockers: failures, warnings, unchecked: [...(given.argv.length === 0 ? [ONLY_VARIABLES] : []), ...advised] };
+	return { config, peerTls, blockers: failures, warnings, unchecked: [...omitted, ...advised] };
 }
 
 function withoutConfig(problems: Partial<Problems>): ConfigurationCheck {
@@ -55,7 +58,8 @@ function withoutConfig(problems: Partial<Problems>): ConfigurationCheck {
 function exportedVariables({ argv, environment }: Invocation): Environment {
 	const flags = readFlags(argv);
 	const options = flags.ok ? [...flags.value.own, ...flags.value.foreign.map(({ option }) => option)].map(({ name }): string => name) : [];
+	const isOfServer = variablesWith(['ETCD_'], environment).some(([name]) => isOptionVariable(name) && !SHARED_WITH_CLIENTS.test(name));
 	const isKept = (name: string): boolean =>
-		name.startsWith('ETCD_') ? isOptionVariable(name) && !options.includes(optionOfVariable(name) ?? '') : !name.startsWith('QUORATE_');
+		name.startsWith('ETCD_') ? isOfServer && isOptionVariable(name) && !options.includes(optionOfVariable(name) ?? '') : !name.startsWith('QUORATE_');
 	return Object.fromEntries(Object.entries(environment).filter(([name]) => isKept(name)));
 }

@@ -13,10 +13,12 @@ const IGNORED = /^[ \t]*(?:(?:[#;].*|\[[\w -]+\][ \t]*|set [-+].*|export [\w \t]
 const NAME = /^[ \t]*(?:export[ \t]+)?([A-Za-z_]\w*)[ \t]*=/;
 /** Text in single quotes, text in double quotes, or one unquoted character. A # starts a comment only after a blank. */
 const PART = String.raw`'[^']*'|"(?:\\[^]|[^"\\])*"|\\[^]|[^'"\\\n#]|(?<![ \t])#`;
-const VALUE = new RegExp(`^((?:${PART})*)(?:(?<=[ \t])#.*)?(?:\n|$)`);
+/** A shell would start another variable here, whereas systemd would continue the value. */
+const NEXT_NAME = String.raw`[ \t;](?:\\\n)?[A-Z_][A-Z\d_]*=`;
+const VALUE = new RegExp(`^((?:(?!${NEXT_NAME})(?:${PART}))*)(?:(?<=[ \t])#.*)?(?:\n|$)`);
 
 export function isEnvironmentFile(text: string): boolean {
-	return NAME.test(text.split('\n').find((line) => !IGNORED.test(line)) ?? '');
+	return /^(?:export )?ETCD_\w+=/m.test(text) || NAME.test(text.split('\n').find((line) => !IGNORED.test(line)) ?? '');
 }
 
 /** As under systemd, the file's variables override the inherited ones. The messages omit the values, because one may be a password. */
@@ -33,7 +35,7 @@ export function readEnvironmentFile(text: string, inherited: Environment): Resul
 		const [head = '', name = ''] = NAME.exec(text.slice(at)) ?? [];
 		const found = name === '' ? null : VALUE.exec(text.slice(at + head.length));
 		if (found === null) {
-			return refuse('must be NAME=value, with matching quotes');
+			return refuse('must be NAME=value, with matching quotes and one variable per line');
 		}
 		const value = evaluate((found[1] ?? '').trim(), variables);
 		if (value === null && (name === FLAGS_VARIABLE || isOptionVariable(name))) {

@@ -69,6 +69,22 @@ test("trial: configuration: the variables of etcd's clients are no blocker", asy
 	assert.deepEqual((await check([], variables)).blockers, []);
 });
 
+test('trial: configuration: exported TLS files count only beside a variable that no client uses', async () => {
+	const variables = { ETCD_CERT_FILE: import.meta.filename, ETCD_KEY_FILE: import.meta.filename, ETCD_CA_FILE: import.meta.filename };
+	for (const argv of [[], ['--name=a']]) {
+		assert.deepEqual(await check(argv, variables), await check(argv));
+	}
+	assert.match((await check([], { ...variables, ETCD_NAME: 'a' })).blockers.join(), /TLS files/);
+});
+
+test('trial: configuration: a second assignment on a line is refused, and its value is not shown', async () => {
+	for (const separator of [' ', ';', '; export ', ' \\\n']) {
+		const { blockers, unchecked } = await checkText(`export ETCD_NAME=a${separator}ETCD_ROOT_PASSWORD=secret\n`);
+		assert.deepEqual(blockers, []);
+		assert.match(unchecked.join(), /line 1: must be NAME=value, with matching quotes and one variable per line$/);
+	}
+});
+
 test('trial: configuration: an exported variable supplies what Kubernetes would compute', async () => {
 	assert.equal((await checkText(COMPUTED, { POD: 'etcd-0' })).config.name, 'etcd-0');
 });
@@ -80,6 +96,7 @@ test('trial: configuration: what cannot be known on this machine is not checked'
 		['\nETCD_NAME=$(hostname)', /line 2: ETCD_NAME depends on/],
 		[`A=x\n${'A=$A$A\n'.repeat(60)}ETCD_NAME=$A`, /line 62/],
 		['ETCD_NAME="a', /line 1: must be NAME=value/],
+		['. /etc/profile\nETCD_NAME=a', /line 1: must be NAME=value/],
 		['[Service]\nExecStart=/usr/bin/etcd', /is a systemd unit/],
 		[pod({ command: ['sh', '-c', 'etcd'] }), /must run etcd directly/],
 		['apiVersion: apps/v1\nkind: StatefulSet', /manifest of a Pod/],
