@@ -42,6 +42,8 @@ const TCP_INFO = 11;
 const TCP_RTO_MIN_US = 45;
 /** Positions of 32-bit fields in `struct tcp_info` (linux/tcp.h). */
 const INFO = { rto: 2, rtt: 17, totalRetrans: 25, dataSegsOut: 39, dsackDups: 54 };
+const INFO_OPTIONS_BYTE = 5;
+const TCPI_OPT_SACK = 2;
 
 let calls: SocketCalls | null = null;
 let loading: Promise<void> | null = null;
@@ -77,8 +79,9 @@ export function lowerMinimumRto(socket: Duplex): void {
 export function tcpInfoOf(socket: Duplex): TcpInfo | null {
 	const fields = IS_LINUX ? getOption(socket, TCP_INFO, INFO.dsackDups + 1) : null;
 	const read = (field: keyof typeof INFO): number => fields?.[INFO[field]] ?? 0;
-	// An emulated kernel may leave the counters at zero.
-	if (read('dataSegsOut') === 0) {
+	const hasSack = fields !== null && (new DataView(fields.buffer).getUint8(INFO_OPTIONS_BYTE) & TCPI_OPT_SACK) !== 0;
+	// An emulated kernel may leave the counters at zero. Without selective ACKs, spurious retransmissions would count as loss.
+	if (read('dataSegsOut') === 0 || !hasSack) {
 		return null;
 	}
 	return {

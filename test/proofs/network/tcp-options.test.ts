@@ -1,8 +1,11 @@
 /** Reads the options of the sockets of running members. Needs a kernel with TCP_RTO_MIN_US (Linux 6.15). */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { lowerMinimumRto, tcpInfoOf } from '../../../src/net/tcp-options.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { eventually } from '../../support/eventually.ts';
 import { withCluster } from '../../support/members/cluster.ts';
@@ -68,4 +71,22 @@ test('network: TCP options: a cluster works if the options are forbidden', async
 		assert.equal((await fetch(`${follower.clientUrl}/metrics`)).status, 200);
 		assert.doesNotMatch((await optionsOf(follower)).join('\n'), /,30,|rto=20000$/m);
 	});
+});
+
+test('network: TCP options: a connection without SACK has no statistics, because they would show false loss', async (t) => {
+	const server = createServer((socket) => socket.pipe(socket)).listen(0, '127.0.0.1');
+	t.after(() => server.close());
+	await once(server, 'listening');
+	const open = async (sack: string) => {
+		writeFileSync('/proc/sys/net/ipv4/tcp_sack', sack);
+		const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
+		t.after(() => socket.destroy());
+		socket.write('x');
+		await once(socket, 'data');
+		lowerMinimumRto(socket);
+		return socket;
+	};
+	const [withoutSack, withSack] = [await open('0'), await open('1')];
+	await eventually(() => tcpInfoOf(withSack) !== null, { what: 'the statistics' });
+	assert.equal(tcpInfoOf(withoutSack), null);
 });
