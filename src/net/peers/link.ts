@@ -52,6 +52,8 @@ const GONE = 410;
 const WRITE_BYTES_MAX = 4 * 2 ** 20;
 /** Bodies up to this size are copied into one buffer with their frame header. Larger bodies are written without a copy. */
 const COPIED_BYTES_MAX = 4_096;
+/** A forwarded proposal of this size delays a probe by half a second at 1 Mbit/s. */
+const LARGE_PROPOSAL_BYTES = 64 * 2 ** 10;
 const PROBE = encodePeerFrame(EMPTY_BYTES, crc32);
 
 export interface PeerLinkOptions {
@@ -115,6 +117,8 @@ export class PeerLink {
 	/** When the grace period ends. Set from the loss of a connection until the member responds or is reported unreachable. */
 	#graceEndsAt: number | null = null;
 	#dialError: string | null = null;
+	/** When the request of the latest large proposal times out. */
+	#largeProposalDeadline = 0;
 
 	constructor(options: PeerLinkOptions, events: PeerLinkEvents) {
 		this.#options = options;
@@ -169,6 +173,9 @@ export class PeerLink {
 		const parts = frameParts(body);
 		const isSentSoon = this.#state.kind === 'up' && !this.#state.isWriting;
 		const deadline = isExpiring(body) ? performance.now() + this.#options.timing.requestMilliseconds : NO_DEADLINE;
+		if (deadline !== NO_DEADLINE && body.length >= LARGE_PROPOSAL_BYTES) {
+			this.#largeProposalDeadline = deadline;
+		}
 		const dropped = this.#queue.push(isSentSoon ? parts : parts.map(detach), replaceable, deadline);
 		if (dropped > 0) {
 			this.#events.dropped(dropped);
@@ -208,7 +215,7 @@ export class PeerLink {
 		if (state.kind !== 'up') {
 			return;
 		}
-		const { silentChecksMax } = this.#options.timing;
+		const silentChecksMax = this.#silentChecksMax;
 		state.silentChecks = state.probedAt === null ? 0 : state.silentChecks + 1;
 		state.stuckChecks = state.isWriting ? state.stuckChecks + 1 : 0;
 		const mustRespond = !this.#options.isBulk || state.connection.headers[PROGRESS_HEADER] !== undefined;
@@ -249,6 +256,13 @@ export class PeerLink {
 			}
 			this.#end(state.socket);
 		}
+	}
+
+	/** A control connection gets no reports of progress, so a large proposal may delay its probes for as long as the client waits. */
+	get #silentChecksMax(): number {
+		const { silentChecksMax, requestMilliseconds, checkMilliseconds } = this.#options.timing;
+		const isAwaited = performance.now() < this.#largeProposalDeadline;
+		return Math.max(silentChecksMax, isAwaited ? Math.ceil(requestMilliseconds / checkMilliseconds) : 0);
 	}
 
 	#stopDialing(): void {

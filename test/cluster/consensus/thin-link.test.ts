@@ -9,10 +9,11 @@ import { withShapedCluster } from '../../support/network/shaped-cluster.ts';
 
 const VALUES = 2;
 const VALUE_BYTES = 1_000_000;
+/** A connection times out after 2.5 s, and a request after 11 s. */
+const OPTIONS = { flags: { 'heartbeat-interval': '50', 'election-timeout': '3000' } };
 
 test('consensus: a follower behind a thin link is sent each entry once', async () => {
-	const flags = { 'heartbeat-interval': '50', 'election-timeout': '3000' };
-	await withShapedCluster(3, { flags }, async (cluster, network) => {
+	await withShapedCluster(3, OPTIONS, async (cluster, network) => {
 		const [leader, follower] = [await cluster.leader(), await cluster.follower()];
 		const link = { to: cluster.members.indexOf(follower) };
 		await network.shape({ megabits: 2 }, link);
@@ -26,5 +27,15 @@ test('consensus: a follower behind a thin link is sent each entry once', async (
 		const revision = await leader.client.put('last', 'value');
 		await eventually(async () => (await follower.client.status()).revision >= revision, { what: 'the follower to catch up', withinMs: 90_000 });
 		assert.equal(Math.round((await sentBytes()) / VALUE_BYTES), VALUES);
+	});
+});
+
+test('consensus: a follower with a thin uplink forwards a large put', async () => {
+	await withShapedCluster(3, OPTIONS, async (cluster, network) => {
+		const [leader, follower] = [await cluster.leader(), await cluster.follower()];
+		await network.shape({ megabits: 2 }, { from: cluster.members.indexOf(follower) });
+		const value = randomBytes(0.75 * VALUE_BYTES).toString('base64');
+		await follower.client.put('key', value, 30_000);
+		assert.ok((await leader.client.get('key')) === value);
 	});
 });
