@@ -253,13 +253,13 @@ export class Connection {
 			return;
 		}
 		const { bytesRead } = this.#session.socket;
-		setTimeout(() => {
+		const pingTimer = setTimeout(() => {
 			// Any data counts, because on a slow link the acknowledgment waits behind a large response.
 			if (!this.ended && this.#session.socket.bytesRead === bytesRead) {
 				this.#session.destroy(new Error(`${this.endpoint} did not respond to a ping within ${PING_TIMEOUT_MILLISECONDS} ms`));
 			}
 		}, PING_TIMEOUT_MILLISECONDS).unref();
-		this.#session.ping(() => {});
+		this.#session.ping((error) => error === null && clearTimeout(pingTimer));
 	}
 }
 
