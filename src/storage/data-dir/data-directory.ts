@@ -85,7 +85,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
 		if (inspected.identity === null) {
 			removeMatching(path, isLeftOver);
 		}
-		const warnings = [...makePrivate(path, flag), ...barrierWarnings(path, flag, inspected.identity)];
+		const warnings = [...makePrivate(path, flag), ...barrierWarnings(path, flag, inspected.identity), ...nestedDataWarnings(path, inspected)];
 		return new DataDirectory({ path, walDir: options.walDir ?? '', ...inspected }, lock, warnings);
 	} catch (error) {
 		await lock.release();
@@ -223,6 +223,12 @@ export class DataDirectory {
 			this.warnings.push(`--data-dir=${this.path}: cannot create the file ${ETCD_FOLDER}, which prevents etcd from starting here: ${problem}`);
 		}
 	}
+}
+
+/** Debian's etcd keeps its data in /var/lib/etcd/default, which is easily confused with the parent. Like etcd, the member still starts. */
+function nestedDataWarnings(path: string, { otherFiles, needsTakeover }: DirectoryInspection): readonly string[] {
+	const nested = needsTakeover ? undefined : otherFiles.find((name) => existsSync(join(path, name, ETCD_FOLDER, 'snap', 'db')));
+	return nested === undefined ? [] : [`starting with an empty store; to use the existing data, restart with --data-dir=${join(path, nested)}`];
 }
 
 /** Creates the directory, and throws FatalError unless a file can be written there. A full disk passes a check of the permissions. */

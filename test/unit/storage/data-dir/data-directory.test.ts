@@ -246,3 +246,12 @@ test('data directory: etcd: a directory that an earlier release restored opens w
 	await directory.close();
 	assert.deepEqual(directory.warnings, []);
 });
+
+test("data directory: the parent of etcd's data directory gets a warning that names the right path", async () => {
+	const path = freshPath();
+	mkdirSync(join(path, 'default/member/snap'), { recursive: true, mode: 0o700 });
+	writeFileSync(join(path, 'default/member/snap/db'), 'x');
+	const directory = await open(path, { takesOver: true });
+	await directory.close();
+	assert.deepEqual(directory.warnings, [`starting with an empty store; to use the existing data, restart with --data-dir=${path}/default`]);
+});
