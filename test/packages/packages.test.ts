@@ -190,6 +190,15 @@ test('packages: deb: on a minimal Debian system with etcd', async (t) => {
 		root.run('dpkg --purge quorate');
 		assert.equal(listFiles().replace(/^\/var\/lib\/quorate\/.*\n/gm, ''), '/var/lib/quorate\n');
 	});
+	await t.test('a first installation starts the service only if etcd does not have its port', () => {
+		root.run(`mkdir -p /run/systemd/system; printf '#!/bin/sh\\necho "$@" >> /calls\\n' > /usr/bin/systemctl; chmod +x /usr/bin/systemctl`);
+		const countStarts = ': > /calls; dpkg --install /package.deb >&2; grep -c restart /calls || true; dpkg --purge quorate >&2';
+		const startEtcd = 'etcd --data-dir /tmp/etcd >/dev/null 2>&1 & etcdctl --command-timeout 60s endpoint health >&2';
+		assert.deepEqual([root.run(countStarts), root.run(`${startEtcd}; ${countStarts}`)], ['1\n', '0\n']);
+	});
+	await t.test('an unpacked package runs its own release', () => {
+		assert.match(root.run('dpkg-deb -x /package.deb /new; /new/usr/lib/quorate/node /new/usr/bin/quorate --version'), /quorate/);
+	});
 	await t.test("etcd's files are unchanged", () => {
 		assert.equal(root.run('dpkg --verify etcd-server etcd-client'), '');
 	});
