@@ -25,13 +25,17 @@ export async function checkStores({ site, operator, clients }: Drill): Promise<v
 	assert.ok(gone.length === 0, `the watcher got no error, and still has ${gone.length} keys that are gone, such as ${gone.slice(0, 3)}`);
 }
 
-/** Returns null unless all members have applied the same compaction. */
-export async function hashesAt(servers: readonly Server[], revision: number): Promise<readonly number[] | null> {
+export function readHashes(servers: readonly Server[], revision: number) {
 	const hashOf = async ({ client }: Server) => {
 		await client.get('/app/');
 		return client.hashKv(revision, 30_000);
 	};
-	const hashes = await Promise.all(servers.map(hashOf));
+	return Promise.all(servers.map(hashOf));
+}
+
+/** Returns null unless all members have applied the same compaction. */
+export async function hashesAt(servers: readonly Server[], revision: number): Promise<readonly number[] | null> {
+	const hashes = await readHashes(servers, revision);
 	return new Set(hashes.map(({ compactRevision }) => compactRevision)).size <= 1 ? hashes.map(({ hash }) => hash) : null;
 }
 

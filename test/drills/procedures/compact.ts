@@ -1,6 +1,6 @@
 /** Compacts the history, sometimes physically or after a large deletion, and compares the hashes at that revision. */
 import { delay } from '../../support/eventually.ts';
-import { assertEqualHashes, hashesAt } from '../checks.ts';
+import { assertEqualHashes, readHashes } from '../checks.ts';
 import { commandsOf, page } from '../site/manual.ts';
 import { TESTED } from '../site/sandbox.ts';
 
@@ -26,7 +26,14 @@ export const procedure = {
 			await operator.untilServing(site.members);
 			// After a later compaction, the revision has no hash.
 			const unlessCompacted = (error) => (/has been compacted/.test(error.message) ? [] : Promise.reject(error));
-			assertEqualHashes(await operator.until('the hashes', () => hashesAt(site.members, Number(compacted)).catch(unlessCompacted)));
+			const hashes = await operator.until('every member to finish the compaction', async () => {
+				const found = await readHashes(site.members, Number(compacted)).catch(unlessCompacted);
+				return found.every(({ compactRevision }) => compactRevision < Number(compacted)) && found;
+			});
+			// A member that catches up on two compactions sweeps once. Its hash then starts at an earlier revision, which the response states.
+			for (const comparable of Map.groupBy(hashes, ({ compactRevision }) => compactRevision).values()) {
+				assertEqualHashes(comparable.map(({ hash }) => hash));
+			}
 		}
 	},
 };
