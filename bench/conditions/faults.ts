@@ -30,6 +30,8 @@ const LIGHT_WRITER: Command = { mode: 'put', ...KEYS, valueBytes: 16, rate: 5 };
 const FAILOVER_WRITER: Command = { mode: 'put', ...KEYS, rate: 200, warmup: 0.5, timeout: 3 };
 const VALUE_BYTES = 1e6;
 const CATCH_UP_MS_MAX = 75_000;
+/** The leader keeps its log for a follower that has responded recently. */
+const INACTIVE_AFTER_MS = 3_000;
 const POLL_MS = 25;
 
 export function failOver(fault: 'kill' | 'cut'): Step {
@@ -74,6 +76,10 @@ export function catchUp({ kind, megabytes, link: { megabits = 0, ...link } }: Ba
 		const inbound = { to: cluster.members.indexOf(follower) };
 		const bytes = Math.round(1e6 * megabytes * scale);
 		await connectToOthers(session, follower);
+		if (kind === 'snapshot') {
+			// After an earlier snapshot, the leader keeps its log for this follower until a checkpoint finds it current.
+			await session.driver.run(FILLER);
+		}
 		if (kind !== 'burst') {
 			await follower.stop();
 			await (kind === 'snapshot' ? replaceStore(session, leader, bytes) : putRandom(leader, bytes));
@@ -136,6 +142,7 @@ async function putRandom(leader: BenchMember, bytes: number): Promise<void> {
 
 /** Leaves only the new values in the store, and pushes them out of the Raft log. */
 async function replaceStore({ driver }: Session, leader: BenchMember, bytes: number): Promise<void> {
+	await pause(INACTIVE_AFTER_MS);
 	await leader.call('kv/deleterange', { key: btoa('random/'), range_end: btoa('random0') });
 	await putRandom(leader, bytes);
 	await driver.run(FILLER);
