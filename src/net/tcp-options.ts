@@ -30,8 +30,8 @@ const KEEP_ALIVE_PARAMETERS = 4;
 /** As in etcd. By default, Node sends ten probes one second apart, so an outage of 10 s could end an idle connection. */
 const KEEP_ALIVE = { idleSeconds: 30, intervalSeconds: 15, probes: 9 };
 const DEFAULT_RTO_MIN_MICROSECONDS = 200_000;
-/** The lowest value that every kernel with the option accepts: two timer ticks at 100 Hz. */
-const RTO_MIN_MICROSECONDS = 20_000;
+/** Just above the 40 ms for which Linux delays an ACK. A lower value causes more ACKs, and needless retransmissions to a peer without the option. */
+const RTO_MIN_MICROSECONDS = 50_000;
 
 const IS_LINUX = process.platform === 'linux';
 const IPPROTO_TCP = 6;
@@ -61,7 +61,7 @@ export function enableKeepAlive(socket: Socket): void {
 }
 
 /**
- * Makes a lost packet cost 20 ms instead of 200. Call it at both ends, because the option also limits how long an end delays its ACKs.
+ * Makes a lost packet cost 50 ms instead of 200. Call it at both ends, because the option also limits how long an end delays its ACKs.
  * Jitter still raises the RTO (tcp_rtt_estimator), and the time until the kernel gives up does not change (retransmits_timed_out).
  * A socket inherits the sysctl net.ipv4.tcp_rto_min_us, so any value but the default is the operator's. A route's rto_min overrides the option.
  */

@@ -7,7 +7,7 @@ type NamesOf = (ids: readonly string[]) => string;
 
 const LINKS_LISTED_MAX = 6;
 const RTO_REMEDY =
-	'. To recover from losses faster, run "ip route change ROUTE rto_min 20ms" on each member, where ROUTE is the line of "ip route" that leads to its peers';
+	'. To recover from losses faster, run "ip route change ROUTE rto_min 50ms" on each member, where ROUTE is the line of "ip route" that leads to its peers';
 
 export function refusedUpgrades(members: readonly MemberRow[], namesOf: NamesOf): readonly Alert[] {
 	const refused = linksOf(members).filter(({ lastError, reverse }) => (reverse?.dialError ?? lastError)?.includes(UPGRADE_REFUSED));

@@ -40,8 +40,8 @@ async function optionsOf({ pid }: Member): Promise<readonly string[]> {
 async function assertTuned(member: Member): Promise<void> {
 	const isTuned = async (): Promise<boolean> => {
 		const sockets = await optionsOf(member);
-		assert.deepEqual(new Set(sockets), new Set([`${AS_IN_ETCD} rto=20000`, `${AS_IN_ETCD} rto=200000`]));
-		return sockets.filter((options) => options.endsWith('rto=20000')).length === STREAMS;
+		assert.deepEqual(new Set(sockets), new Set([`${AS_IN_ETCD} rto=50000`, `${AS_IN_ETCD} rto=200000`]));
+		return sockets.filter((options) => options.endsWith('rto=50000')).length === STREAMS;
 	};
 	await eventually(isTuned, { what: 'the options of all sockets' });
 }
@@ -69,7 +69,7 @@ test('network: TCP options: a cluster works if the options are forbidden', async
 		const follower = await cluster.follower();
 		await follower.client.put('key', 'value');
 		assert.equal((await fetch(`${follower.clientUrl}/metrics`)).status, 200);
-		assert.doesNotMatch((await optionsOf(follower)).join('\n'), /,30,|rto=20000$/m);
+		assert.doesNotMatch((await optionsOf(follower)).join('\n'), /,30,|rto=50000$/m);
 	});
 });
 
