@@ -12,7 +12,7 @@ export const procedure = {
 		const upgrades = page('upgrades.md');
 		// Exit code 1 means warnings, such as one about the small disks.
 		await drill.operator.perform(`${first.adapt(commandsOf(upgrades.block('upgrade --check'))[0])} || [ $? = 1 ]`);
-		await drill.operator.perform(upgrades.inline('snapshot save'), { to: [first] });
+		await drill.operator.perform(first.adapt(upgrades.inline('snapshot save')), { to: [first] });
 		await rollingRestart(drill, (server) => {
 			server.release = TESTED;
 		});
