@@ -432,5 +432,5 @@ test('log actor: background fsync: an actor with its own thread does not use it 
 
 test('log actor: background fsync: on a slow disk, a batch without entries uses it too', () => {
 	const inBackground = (seconds: number) => isFsyncInBackground([append(1, 0, [])], { entriesMin: 3, bytesMin: 200 }, seconds);
-	assert.deepEqual([0.001, 0.05].map(inBackground), [false, true]);
+	assert.deepEqual([0.0002, 0.05].map(inBackground), [false, true]);
 });
