@@ -31,7 +31,7 @@ export const REPORTS_HEADER = 'x-quorate-reports';
 export const PROMISES_HEADER = 'x-quorate-promises';
 /** The same for the messages of reads with witnesses (raft/witnesses.ts). */
 export const WITNESSES_HEADER = 'x-quorate-witnesses';
-/** A member that sets this header also responds while a probe waits behind bulk data (inbound.ts). */
+/** A member that sets this header also responds while a probe waits behind bulk data (inbound.ts). The value is how often, in milliseconds. */
 export const PROGRESS_HEADER = 'x-quorate-progress';
 /** A random ID of the process, which distinguishes a member from its clone. Releases that send it also support reverse connections. */
 export const PROCESS_HEADER = 'x-quorate-process';
@@ -258,9 +258,14 @@ export class PeerLink {
 		}
 	}
 
-	/** A control connection gets no reports of progress, so a large proposal may delay its probes for as long as the client waits. */
 	get #silentChecksMax(): number {
 		const { silentChecksMax, requestMilliseconds, checkMilliseconds } = this.#options.timing;
+		if (this.#options.isBulk) {
+			// A member with a longer heartbeat interval reports progress less often.
+			const checksPerReport = Number(this.connection?.headers[PROGRESS_HEADER]) / checkMilliseconds;
+			return checksPerReport > 1 ? Math.ceil(silentChecksMax * checksPerReport) : silentChecksMax;
+		}
+		// A control connection gets no reports of progress, so a large proposal may delay its probes for as long as the client waits.
 		const isAwaited = performance.now() < this.#largeProposalDeadline;
 		return Math.max(silentChecksMax, isAwaited ? Math.ceil(requestMilliseconds / checkMilliseconds) : 0);
 	}

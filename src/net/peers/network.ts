@@ -166,7 +166,7 @@ class UndiciPeerLinks implements PeerLinks {
 			[REPORTS_HEADER]: '1',
 			[PROMISES_HEADER]: '1',
 			[WITNESSES_HEADER]: '1',
-			[PROGRESS_HEADER]: '1',
+			[PROGRESS_HEADER]: String(options.timing.checkMilliseconds),
 			[PROCESS_HEADER]: randomUUID(),
 			// The path of a Unix socket may contain characters that a header cannot.
 			[ADVERTISED_HEADER]: options.advertiseUrls.join(',').replace(/[^ -~]/g, '?'),

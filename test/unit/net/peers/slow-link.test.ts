@@ -17,11 +17,11 @@ const CHECKS = 4 * TIMING.silentChecksMax;
 const HUGE = Buffer.alloc(12 * 2 ** 20);
 
 /** Nothing reads from the accepted sockets until the test does. */
-async function openLink(t, { isEarlierRelease = false } = {}) {
+async function openLink(t, { isEarlierRelease = false, checksPerPeerCheck = 1 } = {}) {
 	const cluster = new TestCluster();
 	const [sockets, ups, responses] = [new Recorder(), new Recorder(), new Recorder()];
 	const drops = [];
-	const header = isEarlierRelease ? '' : `${PROGRESS_HEADER}: 1\r\n`;
+	const header = isEarlierRelease ? '' : `${PROGRESS_HEADER}: ${checksPerPeerCheck * TIMING.checkMilliseconds}\r\n`;
 	const upgrade = `HTTP/1.1 101 x\r\nConnection: Upgrade\r\nUpgrade: ${PEER_PROTOCOL}\r\n${header}\r\n`;
 	const url = await cluster.openFakePeer(upgrade, (socket) => sockets.add(socket));
 	const request = () => ({ url, path: '/', headers: {}, expected: {}, tls: null, timeoutMilliseconds: LIMIT.timeout });
@@ -41,11 +41,11 @@ async function openLink(t, { isEarlierRelease = false } = {}) {
 		return cluster.close();
 	});
 	await ups.untilCount(1);
-	return { link, sockets, responses, drops };
+	return { link, sockets, responses, drops, checksPerPeerCheck };
 }
 
 /** Sends one frame, of which one byte arrives before each of the first checks. Returns the number of the check that dropped the link, or null. */
-async function trickle({ link, sockets, responses, drops }, body, checksWithData) {
+async function trickle({ link, sockets, responses, drops, checksPerPeerCheck }, body, checksWithData) {
 	const [socket] = sockets.values;
 	let responded = 0;
 	const write = (chunk, _, done) => {
@@ -62,8 +62,10 @@ async function trickle({ link, sockets, responses, drops }, body, checksWithData
 			wire.push(socket.read(1));
 		}
 		await nextTurn();
-		inbound.maybeReportProgress();
-		inbound.check(CHECKS);
+		if (check % checksPerPeerCheck === 0) {
+			inbound.maybeReportProgress();
+			inbound.check(CHECKS);
+		}
 		await responses.untilCount(responded);
 		link.check();
 		if (drops.length > 0) {
@@ -85,6 +87,10 @@ for (const [what, body] of [
 		assert.equal(await trickle(await openLink(t), body, 10), 10 + TIMING.silentChecksMax);
 	});
 }
+
+test('slow link: it stays up if the receiver has a longer heartbeat interval', LIMIT, async (t) => {
+	assert.equal(await trickle(await openLink(t, { checksPerPeerCheck: 3 }), HUGE, CHECKS), null);
+});
 
 test('slow link: an earlier release, which reports no progress, may leave probes unanswered', LIMIT, async (t) => {
 	assert.equal(await trickle(await openLink(t, { isEarlierRelease: true }), Buffer.alloc(1_000), 0), null);
