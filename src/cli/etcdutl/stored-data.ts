@@ -12,10 +12,12 @@ import { surveyDirectory } from '../../admin/recovery/survivor.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { hasEtcdData } from '../../storage/data-dir/etcd-barrier.ts';
 import { isSystemError } from '../../storage/fs/durable-files.ts';
 import { hasCleanStop } from '../../storage/fs/run-marks.ts';
 import { findCheckpoint, openReadOnlyStore } from '../../storage/store/read-only-store.ts';
+import { openReadOnlyLog } from '../../storage/wal/files/read-only-log.ts';
 
 /** Verifies the data, and warns if it may not be what the user means. The directory must be locked, unless it is read-only. */
 export function withStoredData<T>(context: Context, directory: string, work: (view: ReadView) => T): T {
@@ -41,6 +43,10 @@ function applyWal({ warn }: Context, directory: string, checkpoint: ReadView): R
 		if (walDirectory === null) {
 			return checkpoint;
 		}
+		if (isBehindStore(directory, walDirectory, checkpoint)) {
+			warn('Warning: the WAL is older than the store, as in a copy of a running member. The store can lack the writes of about the last 20 s.');
+			return checkpoint;
+		}
 		const survivor = surveyDirectory(directory, () => walDirectory);
 		if (survivor.last.index === survivor.applied.index) {
 			return checkpoint;
@@ -62,5 +68,15 @@ function applyWal({ warn }: Context, directory: string, checkpoint: ReadView): R
 		}
 		warn(`Warning: cannot read the WAL (${reasonOf(error)}). Using the store as the member saved it when it stopped.`);
 		return checkpoint;
+	}
+}
+
+/** A member cannot start on such a log, but the store has every write that the directory holds. */
+function isBehindStore(directory: string, walDirectory: string, checkpoint: ReadView): boolean {
+	const opened = openReadOnlyLog(directory, walDirectory);
+	try {
+		return opened !== null && opened.log.contents().last < readStoreState(checkpoint).appliedIndex;
+	} finally {
+		opened?.close();
 	}
 }

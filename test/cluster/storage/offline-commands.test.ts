@@ -3,7 +3,7 @@
 // Placement: own
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { cpSync, renameSync, statSync } from 'node:fs';
+import { cpSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 import { SILENT } from '../../../src/protocol/interfaces/logger.ts';
@@ -107,6 +107,17 @@ test('storage: offline commands: snapshot status counts the puts that a killed f
 		await Promise.all([follower.kill(), leader.kill()]);
 		assert.equal((await json('snapshot', 'status', follower.dataDir))['totalKey'], KEYS);
 	});
+});
+
+test('storage: offline commands: a copy whose store was copied after its WAL has the puts in its store', async () => {
+	const member = await startMember();
+	const copy = join(makeTempDirectory('offline'), 'copy');
+	copyDataDirectory(member, copy);
+	await putKeys(member);
+	await member.stop();
+	rmSync(join(copy, 'store'), { recursive: true });
+	cpSync(join(member.dataDir, 'store'), join(copy, 'store'), WITHOUT_SOCKETS);
+	assert.equal((await json('snapshot', 'status', copy))['totalKey'], KEYS);
 });
 
 test('storage: offline commands: defrag finishes a compaction that the member has only begun', async () => {
