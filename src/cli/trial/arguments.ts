@@ -33,7 +33,8 @@ whether the cluster would gain anything.
 
 It only reads from etcd. The copy opens no TCP port, and is removed at the end.
 To check etcd's configuration and certificates too, append its flags or --config-file FILE after --.
-FILE is etcd's YAML file, an environment file or kubeadm's manifest. Exported ETCD_* variables count too.
+FILE is etcd's YAML file, an environment file or kubeadm's manifest. A problem in exported ETCD_*
+variables is a warning.
 
 Exit codes: 0 no problem found, 1 the trial could not finish, 2 bad arguments,
 3 the report lists a problem, 128 + N interrupted by signal N.`,

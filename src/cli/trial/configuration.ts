@@ -20,14 +20,31 @@ const ONLY_VARIABLES = "etcd's flags, because only the exported ETCD_* variables
 /** Clients such as Calico use these names for their own settings. */
 const SHARED_WITH_CLIENTS = /^ETCD_(?:(?:CERT|KEY|CA|TRUSTED_CA)_FILE|DISCOVERY_SRV)$/;
 
+/** A problem that only the exported variables cause is a warning, because the trial's shell may have other variables than etcd, or only some. */
 export async function checkConfiguration(given: Invocation): Promise<ConfigurationCheck> {
+	// Each file is read only once, because it may be a pipe.
+	const files = new Map<string, ReturnType<ReadFile>>();
+	const withVariables = await checkInvocation(given, files);
+	if (withVariables.blockers.length === 0) {
+		return withVariables;
+	}
+	const alone = await checkInvocation({ argv: given.argv, environment: {} }, files);
+	if (given.argv.length > 0 && (alone.config === null || alone.blockers.length > 0)) {
+		return withVariables;
+	}
+	const warnings = withVariables.blockers.map((blocker) => `a blocker if etcd has the ETCD_* variables that are exported here: ${blocker}`);
+	return { ...alone, warnings: [...warnings, ...alone.warnings] };
+}
+
+async function checkInvocation(given: Invocation, files: Map<string, ReturnType<ReadFile>>): Promise<ConfigurationCheck> {
 	const exported = exportedVariables(given);
 	if (given.argv.length === 0 && variablesWith(['ETCD_'], exported).length === 0) {
 		return withoutConfig({ unchecked: [NOT_GIVEN] });
 	}
 	let isUnreadable = false;
 	const readFile: ReadFile = (path) => {
-		const file = readConfigFile(path);
+		const file = files.get(path) ?? readConfigFile(path);
+		files.set(path, file);
 		isUnreadable ||= !file.ok;
 		return file;
 	};

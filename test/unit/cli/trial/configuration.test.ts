@@ -51,12 +51,17 @@ test('trial: configuration: quotes, escapes and references have the meaning that
 	}
 });
 
-test('trial: configuration: an unsupported option is a blocker in every form', async () => {
+test('trial: configuration: an unsupported option is a blocker in every kind of file', async () => {
 	for (const text of ['proxy: "on"', 'ETCD_PROXY=on', 'DAEMON_ARGS="--proxy \'on\'"', pod({ env: [{ name: 'ETCD_PROXY', value: 'on' }] })]) {
 		assert.match((await checkText(text)).blockers.join(), /"on" is not supported/);
 	}
+});
+
+test('trial: configuration: a problem that only exported variables cause is a warning', async () => {
 	for (const argv of [[], ['--name=a']]) {
-		assert.match((await check(argv, { ETCD_PROXY: 'on' })).blockers.join(), /ETCD_PROXY/);
+		const { blockers, warnings } = await check(argv, { ETCD_PROXY: 'on' });
+		assert.deepEqual(blockers, []);
+		assert.match(warnings.join(), /ETCD_PROXY/);
 	}
 });
 
@@ -74,7 +79,7 @@ test('trial: configuration: exported TLS files count only beside a variable that
 	for (const argv of [[], ['--name=a']]) {
 		assert.deepEqual(await check(argv, variables), await check(argv));
 	}
-	assert.match((await check([], { ...variables, ETCD_NAME: 'a' })).blockers.join(), /TLS files/);
+	assert.match((await check([], { ...variables, ETCD_NAME: 'a' })).warnings.join(), /TLS files/);
 });
 
 test('trial: configuration: a second assignment on a line is refused, and its value is not shown', async () => {
