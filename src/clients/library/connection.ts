@@ -61,6 +61,7 @@ export class Connection {
 	#calls = 0;
 	readonly #opening: Promise<void>;
 	#isReady = false;
+	#isPingPending = false;
 	#failure: Error | null = null;
 	#pings: NodeJS.Timeout | undefined;
 
@@ -259,7 +260,14 @@ export class Connection {
 				this.#session.destroy(new Error(`${this.endpoint} did not respond to a ping within ${PING_TIMEOUT_MILLISECONDS} ms`));
 			}
 		}, PING_TIMEOUT_MILLISECONDS).unref();
-		this.#session.ping((error) => error === null && clearTimeout(pingTimer));
+		// Pings that wait behind a slow upload would arrive together, and the server would close the connection for that.
+		if (!this.#isPingPending) {
+			this.#isPingPending = true;
+			this.#session.ping(() => {
+				this.#isPingPending = false;
+				clearTimeout(pingTimer);
+			});
+		}
 	}
 }
 

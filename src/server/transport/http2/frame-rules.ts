@@ -112,7 +112,7 @@ export class H2Frames implements FrameSink {
 		if (!this.#window.take(hi - lo)) {
 			throw new H2ConnectionError(H2_ERROR.flowControl, 'DATA exceeds the flow control window of the connection');
 		}
-		const increment = this.#window.refill();
+		const increment = this.#window.refill(this.#ports.floods.now);
 		if (increment > 0) {
 			this.#ports.outbox.control((writer) => writer.windowUpdate(0, increment));
 		}

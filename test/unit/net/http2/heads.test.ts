@@ -157,8 +157,8 @@ test('h2: response: a smaller client table is confirmed by one size update', () 
 
 test('h2: window: it is refilled when half is used, and cannot be exceeded', () => {
 	const window = new ReceiveWindow(100);
-	assert.deepEqual([window.take(49), window.refill()], [true, 0]);
-	assert.deepEqual([window.take(1), window.refill()], [true, 50]);
+	assert.deepEqual([window.take(49), window.refill(0)], [true, 0]);
+	assert.deepEqual([window.take(1), window.refill(0)], [true, 50]);
 	assert.deepEqual([window.take(100), window.take(1)], [true, false]);
 });
 
@@ -207,4 +207,10 @@ test('h2: floods: a tiny frame that gets a response is free, and the credit from
 			guard.tinyFrame();
 		}
 	}, /too_many_tiny_frames/);
+});
+
+test('h2: a slow upload gets a window update twice a second, which shows the client that the server is alive', () => {
+	const window = new ReceiveWindow(2 ** 20);
+	const increments = [0, 250, 500, 750, 1_000].map((now) => window.take(10_000) && window.refill(now));
+	assert.deepEqual(increments, [0, 0, 30_000, 0, 20_000]);
 });
