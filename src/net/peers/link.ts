@@ -54,6 +54,8 @@ const WRITE_BYTES_MAX = 4 * 2 ** 20;
 const COPIED_BYTES_MAX = 4_096;
 /** A forwarded proposal of this size delays a probe by half a second at 1 Mbit/s. */
 const LARGE_PROPOSAL_BYTES = 64 * 2 ** 10;
+/** An earlier release responds only when a probe arrives, which can be behind both a write and the kernel's send buffer. */
+const TIMEOUT_FACTOR_WITHOUT_REPORTS = 2;
 const PROBE = encodePeerFrame(EMPTY_BYTES, crc32);
 
 export interface PeerLinkOptions {
@@ -218,10 +220,9 @@ export class PeerLink {
 		const silentChecksMax = this.#silentChecksMax;
 		state.silentChecks = state.probedAt === null ? 0 : state.silentChecks + 1;
 		state.stuckChecks = state.isWriting ? state.stuckChecks + 1 : 0;
-		const mustRespond = !this.#options.isBulk || state.connection.headers[PROGRESS_HEADER] !== undefined;
 		if (state.stuckChecks > silentChecksMax) {
 			this.drop('write timed out');
-		} else if (mustRespond && state.silentChecks >= silentChecksMax) {
+		} else if (state.silentChecks >= silentChecksMax) {
 			this.drop('probe timed out');
 		} else {
 			state.isProbeDue = true;
@@ -262,8 +263,9 @@ export class PeerLink {
 		const { silentChecksMax, requestMilliseconds, checkMilliseconds } = this.#options.timing;
 		if (this.#options.isBulk) {
 			// A member with a longer heartbeat interval reports progress less often.
-			const checksPerReport = Number(this.connection?.headers[PROGRESS_HEADER]) / checkMilliseconds;
-			return checksPerReport > 1 ? Math.ceil(silentChecksMax * checksPerReport) : silentChecksMax;
+			const reportMilliseconds = this.connection?.headers[PROGRESS_HEADER];
+			const factor = reportMilliseconds === undefined ? TIMEOUT_FACTOR_WITHOUT_REPORTS : Number(reportMilliseconds) / checkMilliseconds;
+			return factor > 1 ? Math.ceil(silentChecksMax * factor) : silentChecksMax;
 		}
 		// A control connection gets no reports of progress, so a large proposal may delay its probes for as long as the client waits.
 		const isAwaited = performance.now() < this.#largeProposalDeadline;

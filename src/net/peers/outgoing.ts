@@ -303,7 +303,7 @@ export class OutgoingPeer {
 		if (!wasUp) {
 			return;
 		}
-		// If the host is unresponsive, the bulk connection is dead too. With an earlier release, it would not time out until its send buffer was full.
+		// If the host is unresponsive, the bulk connection is dead too. Its own timeout can be longer.
 		if (channel === CHANNEL.control) {
 			this.#admission.setIncumbent(null);
 			this.#bulk.drop('the control connection was lost');

@@ -92,8 +92,8 @@ test('slow link: it stays up if the receiver has a longer heartbeat interval', L
 	assert.equal(await trickle(await openLink(t, { checksPerPeerCheck: 3 }), HUGE, CHECKS), null);
 });
 
-test('slow link: an earlier release, which reports no progress, may leave probes unanswered', LIMIT, async (t) => {
-	assert.equal(await trickle(await openLink(t, { isEarlierRelease: true }), Buffer.alloc(1_000), 0), null);
+test('slow link: an earlier release, which reports no progress, gets twice as long to respond to a probe', LIMIT, async (t) => {
+	assert.equal(await trickle(await openLink(t, { isEarlierRelease: true }), Buffer.alloc(1_000), 0), 1 + 2 * TIMING.silentChecksMax);
 });
 
 test('slow link: the appends that were queued for a lost connection are not sent on the next', LIMIT, async (t) => {
