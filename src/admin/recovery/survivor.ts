@@ -60,6 +60,16 @@ export function surveyDirectory(directory: string, findWal: (directory: string) 
 	}
 }
 
+/** True if the log ends before the store's checkpoint. The store then has every write that the directory holds. */
+export function isLogBehindStore({ directory, walDirectory }: Pick<Survivor, 'directory' | 'walDirectory'>): boolean {
+	const opened = openReadOnlyLog(directory, walDirectory);
+	try {
+		return opened !== null && opened.log.contents().last < (checkpointOf(directory)?.index ?? 0);
+	} finally {
+		opened?.close();
+	}
+}
+
 function readIdentity(directory: string): MemberIdentity {
 	const file = join(directory, IDENTITY_FILE);
 	try {

@@ -8,16 +8,14 @@ import { type Context, EXIT, Failure } from '../../admin/ctl/command.ts';
 import { DraftView } from '../../admin/recovery/draft-view.ts';
 import { findOwnWal } from '../../admin/recovery/own-wal.ts';
 import { replayInto } from '../../admin/recovery/replay.ts';
-import { surveyDirectory } from '../../admin/recovery/survivor.ts';
+import { isLogBehindStore, surveyDirectory } from '../../admin/recovery/survivor.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
-import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { hasEtcdData } from '../../storage/data-dir/etcd-barrier.ts';
 import { isSystemError } from '../../storage/fs/durable-files.ts';
 import { hasCleanStop } from '../../storage/fs/run-marks.ts';
 import { findCheckpoint, openReadOnlyStore } from '../../storage/store/read-only-store.ts';
-import { openReadOnlyLog } from '../../storage/wal/files/read-only-log.ts';
 
 /** Verifies the data, and warns if it may not be what the user means. The directory must be locked, unless it is read-only. */
 export function withStoredData<T>(context: Context, directory: string, work: (view: ReadView) => T): T {
@@ -43,7 +41,7 @@ function applyWal({ warn }: Context, directory: string, checkpoint: ReadView): R
 		if (walDirectory === null) {
 			return checkpoint;
 		}
-		if (isBehindStore(directory, walDirectory, checkpoint)) {
+		if (isLogBehindStore({ directory, walDirectory })) {
 			warn('Warning: the WAL is older than the store, as in a copy of a running member. The store can lack the writes of about the last 20 s.');
 			return checkpoint;
 		}
@@ -68,15 +66,5 @@ function applyWal({ warn }: Context, directory: string, checkpoint: ReadView): R
 		}
 		warn(`Warning: cannot read the WAL (${reasonOf(error)}). Using the store as the member saved it when it stopped.`);
 		return checkpoint;
-	}
-}
-
-/** A member cannot start on such a log, but the store has every write that the directory holds. */
-function isBehindStore(directory: string, walDirectory: string, checkpoint: ReadView): boolean {
-	const opened = openReadOnlyLog(directory, walDirectory);
-	try {
-		return opened !== null && opened.log.contents().last < readStoreState(checkpoint).appliedIndex;
-	} finally {
-		opened?.close();
 	}
 }
