@@ -13,6 +13,8 @@ import { combine, type Problems } from './problems.ts';
 export interface ConfigurationCheck extends Problems, Pick<TlsCheck, 'peerTls'> {
 	/** Null if etcd's configuration was not given, or is invalid. */
 	readonly config: Config | null;
+	/** False unless `config` includes appended flags or a file. Exported variables alone may be only a part of etcd's configuration. */
+	readonly isComplete: boolean;
 }
 
 const NOT_GIVEN = "etcd's configuration and peer certificates: append -- and etcd's flags, or -- --config-file FILE";
@@ -64,17 +66,21 @@ async function checkInvocation(given: Invocation, files: Map<string, ReturnType<
 	const { config, warnings } = loaded;
 	const { failures, unchecked, peerTls } = await checkTlsFiles(config);
 	const advised = unchecked.map((text) => `${text}: run quorate config check on that member's machine`);
-	return { config, peerTls, blockers: failures, warnings, unchecked: [...omitted, ...advised] };
+	return { config, isComplete: given.argv.length > 0, peerTls, blockers: failures, warnings, unchecked: [...omitted, ...advised] };
 }
 
 function withoutConfig(problems: Partial<Problems>): ConfigurationCheck {
-	return { ...combine(problems), config: null, peerTls: null };
+	return { ...combine(problems), config: null, isComplete: false, peerTls: null };
 }
 
 /** Omits the variables that cannot be part of a running etcd's configuration: those of other programs, and those that conflict with its flags. */
 function exportedVariables({ argv, environment }: Invocation): Environment {
 	const flags = readFlags(argv);
 	const options = flags.ok ? [...flags.value.own, ...flags.value.foreign.map(({ option }) => option)].map(({ name }): string => name) : [];
+	if (argv.length > 0) {
+		// An exported ETCD_CONFIG_FILE would override all the flags that the user has asked to check.
+		options.push('config-file');
+	}
 	const isOfServer = variablesWith(['ETCD_'], environment).some(([name]) => isOptionVariable(name) && !SHARED_WITH_CLIENTS.test(name));
 	const isKept = (name: string): boolean =>
 		name.startsWith('ETCD_') ? isOfServer && isOptionVariable(name) && !options.includes(optionOfVariable(name) ?? '') : !name.startsWith('QUORATE_');

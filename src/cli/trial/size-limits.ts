@@ -1,8 +1,8 @@
 /** Compares etcd's data with the limits that quorate would have. */
 import { sizeText } from '../../admin/ctl/sizes.ts';
 import { QUOTA_BYTES_DEFAULT } from '../../config/check.ts';
-import type { Config } from '../../config/config.ts';
 import { LIMIT_OPTIONS } from '../../config/options/limit.ts';
+import type { ConfigurationCheck } from './configuration.ts';
 import { REQUEST_BYTES_MAX } from './copy.ts';
 import type { LargestRequest } from './largest-request.ts';
 
@@ -14,7 +14,7 @@ export interface DataSizes {
 	readonly quotaBytes: number | null;
 }
 
-export function sizeBlockers({ largest, usedBytes, quotaBytes }: DataSizes, config: Config | null): readonly string[] {
+export function sizeBlockers({ largest, usedBytes, quotaBytes }: DataSizes, { config, isComplete }: ConfigurationCheck): readonly string[] {
 	const blockers: string[] = [];
 	const requestBytesMax = config?.maxRequestBytes ?? LIMIT_OPTIONS['max-request-bytes'].default;
 	if (largest.bytes > requestBytesMax) {
@@ -22,8 +22,8 @@ export function sizeBlockers({ largest, usedBytes, quotaBytes }: DataSizes, conf
 		blockers.push(`a request has written ${sizeText(largest.bytes)}, but --max-request-bytes is ${sizeText(requestBytesMax)}: ${remedy}`);
 	}
 	// Nested transactions can exceed the limit. With etcd's own setting, quorate accepts them too.
-	const operationsMax = LIMIT_OPTIONS['max-txn-ops'].default;
-	if (config === null && largest.puts > operationsMax) {
+	const operationsMax = Math.max(config?.maxTxnOps ?? 0, LIMIT_OPTIONS['max-txn-ops'].default);
+	if (!isComplete && largest.puts > operationsMax) {
 		blockers.push(`a transaction had ${largest.puts} puts, but --max-txn-ops is ${operationsMax}: give quorate the same value as etcd`);
 	}
 	const quota = quotaBytes ?? config?.quotaBackendBytes ?? QUOTA_BYTES_DEFAULT;

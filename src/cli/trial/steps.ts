@@ -80,7 +80,7 @@ export async function tryCluster(source: TrialSource, trial: Trial): Promise<Fin
 			{ warnings, unchecked: isV2AuthEnabled === null ? [V2_AUTH_UNCHECKED] : [] },
 			configuration,
 			upgrades,
-			{ blockers: sizeBlockers({ largest: expected.largestRequest, usedBytes: quorate.usedBytes, quotaBytes }, configuration.config) },
+			{ blockers: sizeBlockers({ largest: expected.largestRequest, usedBytes: quorate.usedBytes, quotaBytes }, configuration) },
 			{ blockers: status.errors.map((error) => `etcd reports: ${error.trim()}`) },
 			survey,
 		),
@@ -105,7 +105,7 @@ export async function tryFile(file: string, trial: Trial): Promise<Findings> {
 		conditions: null,
 		prospects: [],
 		...combine(takeoverProblems(refusals), { warnings }, configuration, {
-			blockers: sizeBlockers({ largest: expected.largestRequest, usedBytes: quorate.usedBytes, quotaBytes: null }, configuration.config),
+			blockers: sizeBlockers({ largest: expected.largestRequest, usedBytes: quorate.usedBytes, quotaBytes: null }, configuration),
 			unchecked: ["v2 keys, v2 authentication, alarms, proxies between the members and etcd's version, which need --source"],
 		}),
 	};

@@ -8,10 +8,13 @@ export interface Invocation {
 
 /** False for variables such as ETCDCTL_CERT or ETCD_VERSION_TAG, whose values do not matter to a member. */
 export function isOptionVariable(name: string): boolean {
-	return name === 'ETCD_CONFIG_FILE' || optionOfVariable(name) !== null;
+	return optionOfVariable(name) !== null;
 }
 
 export function optionOfVariable(name: string): string | null {
+	if (name === 'ETCD_CONFIG_FILE') {
+		return 'config-file';
+	}
 	const { own, foreign } = readEnvironment({ [name]: 'set' });
 	return own[0]?.name ?? foreign[0]?.option.name ?? null;
 }

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { checkConfig } from '../../../../src/cli/config-check.ts';
 import { checkConfiguration } from '../../../../src/cli/trial/configuration.ts';
+import { sizeBlockers } from '../../../../src/cli/trial/size-limits.ts';
 import { readConfigFile } from '../../../../src/config/file-on-disk.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
 import { LAUNCH_FILES } from '../../../support/from-etcd/launch-files.ts';
@@ -63,6 +64,20 @@ test('trial: configuration: a problem that only exported variables cause is a wa
 		assert.deepEqual(blockers, []);
 		assert.match(warnings.join(), /ETCD_PROXY/);
 	}
+});
+
+test('trial: configuration: an exported ETCD_CONFIG_FILE hides no blocker in the flags', async () => {
+	writeFileSync(FILE, 'name: a');
+	for (const path of [FILE, '/nonexistent/etcd.yml']) {
+		assert.match((await check(['--proxy=on'], { ETCD_CONFIG_FILE: path })).blockers.join(), /"on" is not supported/);
+	}
+});
+
+test('trial: configuration: exported variables allow a large transaction only if they raise the limit', async () => {
+	const sizes = { largest: { bytes: 1, puts: 200 }, usedBytes: 1, quotaBytes: null };
+	assert.match(sizeBlockers(sizes, await check([], { ETCD_NAME: 'a' })).join(), /200 puts/);
+	assert.deepEqual(sizeBlockers(sizes, await check([], { ETCD_MAX_TXN_OPS: '200' })), []);
+	assert.deepEqual(sizeBlockers(sizes, await check(['--name=a'])), []);
 });
 
 test('trial: configuration: a flag overrides an exported variable', async () => {
