@@ -56,6 +56,7 @@ const COPIED_BYTES_MAX = 4_096;
 const LARGE_PROPOSAL_BYTES = 64 * 2 ** 10;
 /** An earlier release responds only when a probe arrives, which can be behind both a write and the kernel's send buffer. */
 const TIMEOUT_FACTOR_WITHOUT_REPORTS = 2;
+const TIMEOUT_FACTOR_MAX = 32;
 const PROBE = encodePeerFrame(EMPTY_BYTES, crc32);
 
 export interface PeerLinkOptions {
@@ -121,6 +122,8 @@ export class PeerLink {
 	#dialError: string | null = null;
 	/** When the request of the latest large proposal times out. */
 	#largeProposalDeadline = 0;
+	/** Doubles with each probe timeout until the member responds. Otherwise an append that takes longer would be resent forever. */
+	#factorWithoutReports = TIMEOUT_FACTOR_WITHOUT_REPORTS;
 
 	constructor(options: PeerLinkOptions, events: PeerLinkEvents) {
 		this.#options = options;
@@ -223,6 +226,7 @@ export class PeerLink {
 		if (state.stuckChecks > silentChecksMax) {
 			this.drop('write timed out');
 		} else if (state.silentChecks >= silentChecksMax) {
+			this.#factorWithoutReports = Math.min(2 * this.#factorWithoutReports, TIMEOUT_FACTOR_MAX);
 			this.drop('probe timed out');
 		} else {
 			state.isProbeDue = true;
@@ -264,7 +268,7 @@ export class PeerLink {
 		if (this.#options.isBulk) {
 			// A member with a longer heartbeat interval reports progress less often.
 			const reportMilliseconds = this.connection?.headers[PROGRESS_HEADER];
-			const factor = reportMilliseconds === undefined ? TIMEOUT_FACTOR_WITHOUT_REPORTS : Number(reportMilliseconds) / checkMilliseconds;
+			const factor = reportMilliseconds === undefined ? this.#factorWithoutReports : Number(reportMilliseconds) / checkMilliseconds;
 			return factor > 1 ? Math.ceil(silentChecksMax * factor) : silentChecksMax;
 		}
 		// A control connection gets no reports of progress, so a large proposal may delay its probes for as long as the client waits.
@@ -374,6 +378,7 @@ export class PeerLink {
 			if (this.#state !== state) {
 				return;
 			}
+			this.#factorWithoutReports = TIMEOUT_FACTOR_WITHOUT_REPORTS;
 			state.silentChecks = 0;
 			state.stuckChecks = 0;
 			if (state.probedAt !== null) {

@@ -41,7 +41,7 @@ async function openLink(t, { isEarlierRelease = false, checksPerPeerCheck = 1 } 
 		return cluster.close();
 	});
 	await ups.untilCount(1);
-	return { link, sockets, responses, drops, checksPerPeerCheck };
+	return { link, sockets, ups, responses, drops, checksPerPeerCheck };
 }
 
 /** Sends one frame, of which one byte arrives before each of the first checks. Returns the number of the check that dropped the link, or null. */
@@ -94,6 +94,26 @@ test('slow link: it stays up if the receiver has a longer heartbeat interval', L
 
 test('slow link: an earlier release, which reports no progress, gets twice as long to respond to a probe', LIMIT, async (t) => {
 	assert.equal(await trickle(await openLink(t, { isEarlierRelease: true }), Buffer.alloc(1_000), 0), 1 + 2 * TIMING.silentChecksMax);
+});
+
+test('slow link: the timeout for an earlier release doubles until it responds', LIMIT, async (t) => {
+	const { link, sockets, ups, responses } = await openLink(t, { isEarlierRelease: true });
+	const timeouts = [];
+	for (const [at, responds] of [false, false, true].entries()) {
+		await ups.untilCount(at + 1);
+		if (responds) {
+			sockets.values[at].write('x');
+			await responses.untilCount(1);
+		}
+		link.probe();
+		let checks = 0;
+		for (; link.isUp && checks <= CHECKS; checks++) {
+			await nextTurn();
+			link.check();
+		}
+		timeouts.push(checks / TIMING.silentChecksMax);
+	}
+	assert.deepEqual(timeouts, [2, 4, 2]);
 });
 
 test('slow link: the appends that were queued for a lost connection are not sent on the next', LIMIT, async (t) => {
