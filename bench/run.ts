@@ -8,7 +8,7 @@ import { benchAuth, benchThroughput } from './cases/throughput.ts';
 import { benchWatches } from './cases/watch.ts';
 import { benchConditions } from './conditions/command.ts';
 import { benchDisk } from './disk/command.ts';
-import { writeFigures } from './figures/page.ts';
+import { benchFigures } from './figures/command.ts';
 import { compareFiles } from './harness/compare.ts';
 import { benchLeaderLatency, benchRates } from './latency/leader-latency.ts';
 import { benchCases } from './leadership/command.ts';
@@ -35,7 +35,7 @@ const COMMANDS = [
 	{ name: 'auth', run: benchAuth, about: 'the cost of access control' },
 	{ name: 'sweep', run: benchSweep, about: 'the best placement and worker counts for this machine' },
 	{ name: 'compare', run: compareFiles, about: 'the significant differences between two result files' },
-	{ name: 'figures', run: writeFigures, about: 'writes the recorded results into the pages' },
+	{ name: 'figures', run: benchFigures, about: 'writes the recorded figures into the pages; --measure records them again' },
 ];
 
 const args = process.argv.slice(2);

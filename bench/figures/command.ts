@@ -1,0 +1,21 @@
+/** `npm run bench -- figures`: writes the recorded figures into the pages, and can measure them again first. */
+import { benchConditions } from '../conditions/command.ts';
+import { DATA_ROOT, parseOptions, toggle } from '../harness/options.ts';
+import { writeFigures } from './page.ts';
+import { PUBLISHED_CASES } from './rows.ts';
+
+const OPTIONS = {
+	measure: toggle('measure every figure again first; needs root, an idle machine and about 40 minutes'),
+	dataRoot: DATA_ROOT,
+};
+
+export async function benchFigures(args: readonly string[]): Promise<void> {
+	const { measure, dataRoot } = parseOptions('figures [options]', OPTIONS, args);
+	if (measure) {
+		await benchConditions(['--cases', PUBLISHED_CASES.join(','), '--data-root', dataRoot]);
+	}
+	if (process.exitCode !== undefined) {
+		throw new Error('the pages are unchanged, because a run failed: repeat its case with "conditions --cases NAME", and then run "figures"');
+	}
+	writeFigures();
+}

@@ -1,0 +1,141 @@
+/** The published figures: which step of `bench -- conditions` each comes from, and how its conditions are described. Pure. */
+import type { CaseName } from '../conditions/cases.ts';
+import type { Figure } from '../harness/sample.ts';
+
+export interface Row {
+	readonly step: `${CaseName}/${string}`;
+	readonly conditions: string;
+	readonly figures: readonly Figure[];
+	/** The README shows this figure, with this label. */
+	readonly headline?: readonly [Figure, string];
+}
+
+export interface Section {
+	readonly title: string;
+	readonly rows: readonly Row[];
+}
+
+const WRITES: readonly Figure[] = ['writeP50', 'writeP99'];
+const FULL_LOAD: readonly Figure[] = ['throughput', 'writeP99', 'cpu', 'memory'];
+
+export const SECTIONS: readonly Section[] = [
+	{
+		title: 'Disks with latency',
+		rows: [
+			{
+				step: 'disk-mix/2ms',
+				conditions: 'One member, 2 ms disk, the mix at 500/s',
+				figures: WRITES,
+				headline: ['writeP50', 'Median write'],
+			},
+			{ step: 'disk-reads/2ms', conditions: 'One member, 2 ms disk, serializable gets beside four writers', figures: ['getP50', 'writeP50'] },
+			{ step: 'disk-reads/8ms', conditions: 'The same on a disk of 8 ms', figures: ['getP50', 'writeP50'] },
+		],
+	},
+	{
+		title: 'Disks with an IOPS limit',
+		rows: [
+			{
+				step: 'iops/busy',
+				conditions: 'One member, 3,000 IOPS, the mix at 500/s during a compaction',
+				figures: [...WRITES, 'deviceWrites'],
+				headline: ['writeP99', 'Write p99'],
+			},
+			{ step: 'iops/quiet', conditions: 'One member, 500 IOPS, the mix at 10/s', figures: [...WRITES, 'deviceWrites'] },
+		],
+	},
+	{
+		title: 'Members in different zones',
+		rows: [
+			{
+				step: 'distance/follower-put',
+				conditions: 'Three members, 20 ms RTT, puts at a follower',
+				figures: ['writeP50'],
+				headline: ['writeP50', 'Median write'],
+			},
+			{
+				step: 'distance/follower-get',
+				conditions: 'Three members, 20 ms RTT, gets at a follower',
+				figures: ['getP50'],
+				headline: ['getP50', 'Median linearizable read'],
+			},
+			{ step: 'distance/leader-put', conditions: 'Three members, 20 ms RTT, puts at the leader', figures: ['writeP50'] },
+			{
+				step: 'distance/leader-renew',
+				conditions: 'Three members, 20 ms RTT, lease renewals at the leader',
+				figures: ['getP50'],
+				headline: ['getP50', 'Median renewal'],
+			},
+			{
+				step: 'distance/nearby-leader-put',
+				conditions: 'Three members, 2 ms RTT, puts at the leader',
+				figures: ['writeP50'],
+				headline: ['writeP50', 'Median write'],
+			},
+		],
+	},
+	{
+		title: 'Packet loss',
+		rows: [
+			{
+				step: 'loss/5%',
+				conditions: 'Three members, 2 ms RTT, 5% loss, the mix at 100/s',
+				figures: WRITES,
+				headline: ['writeP99', 'Write p99'],
+			},
+			{ step: 'loss/1%', conditions: 'The same with 1% loss', figures: WRITES },
+		],
+	},
+	{
+		title: 'Failover',
+		rows: [
+			{
+				step: 'failover/kill',
+				conditions: "Three members, 2 ms RTT, the leader's process is killed",
+				figures: ['longestGap'],
+				headline: ['longestGap', 'Pause of writes'],
+			},
+			{ step: 'failover/cut', conditions: 'The same, but the leader is cut off', figures: ['longestGap'] },
+		],
+	},
+	{
+		title: 'A fast disk and no network delay',
+		rows: [
+			{
+				step: 'fast-one/full-mix',
+				conditions: 'One member, fast disk, the mix at full load',
+				figures: FULL_LOAD,
+				headline: ['memory', 'Memory without the page cache'],
+			},
+			{ step: 'fast-one/lone-writer', conditions: 'One member, fast disk, a lone writer', figures: ['throughput'] },
+			{ step: 'values/get', conditions: 'One member, fast disk, 100 readers', figures: ['throughput'] },
+			{ step: 'values/large-put', conditions: 'One member, fast disk, four writers of 256 KiB values', figures: ['throughput'] },
+			{
+				step: 'fast-three/full-mix',
+				conditions: 'Three members with TLS, fast disk, the mix at full load',
+				figures: FULL_LOAD,
+				headline: ['throughput', 'Throughput'],
+			},
+			{
+				step: 'fast-three/lone-writer',
+				conditions: 'Three members with TLS, fast disk, a lone writer',
+				figures: ['throughput'],
+				headline: ['throughput', 'Throughput'],
+			},
+			{
+				step: 'moderate/mix',
+				conditions: 'Three members with TLS, fast disk, the mix at 500/s',
+				figures: WRITES,
+				headline: ['writeP50', 'Median write'],
+			},
+			{
+				step: 'moderate/restart',
+				conditions: 'Three members with TLS, fast disk, the mix at 300/s for 10 s after all restart',
+				figures: WRITES,
+				headline: ['writeP50', 'Median write'],
+			},
+		],
+	},
+];
+
+export const PUBLISHED_CASES = [...new Set(SECTIONS.flatMap(({ rows }) => rows.map(({ step }) => step.split('/')[0] as CaseName)))];
