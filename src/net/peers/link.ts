@@ -122,7 +122,7 @@ export class PeerLink {
 	#dialError: string | null = null;
 	/** When the request of the latest large proposal times out. */
 	#largeProposalDeadline = 0;
-	/** Doubles with each probe timeout until the member responds. Otherwise an append that takes longer would be resent forever. */
+	/** Doubles with each timeout until the member responds. Otherwise an append that takes longer would be resent forever. */
 	#factorWithoutReports = TIMEOUT_FACTOR_WITHOUT_REPORTS;
 
 	constructor(options: PeerLinkOptions, events: PeerLinkEvents) {
@@ -223,11 +223,10 @@ export class PeerLink {
 		const silentChecksMax = this.#silentChecksMax;
 		state.silentChecks = state.probedAt === null ? 0 : state.silentChecks + 1;
 		state.stuckChecks = state.isWriting ? state.stuckChecks + 1 : 0;
-		if (state.stuckChecks > silentChecksMax) {
-			this.drop('write timed out');
-		} else if (state.silentChecks >= silentChecksMax) {
+		const isStuck = state.stuckChecks > silentChecksMax;
+		if (isStuck || state.silentChecks >= silentChecksMax) {
 			this.#factorWithoutReports = Math.min(2 * this.#factorWithoutReports, TIMEOUT_FACTOR_MAX);
-			this.drop('probe timed out');
+			this.drop(isStuck ? 'write timed out' : 'probe timed out');
 		} else {
 			state.isProbeDue = true;
 			this.flush();

@@ -116,6 +116,26 @@ test('slow link: the timeout for an earlier release doubles until it responds', 
 	assert.deepEqual(timeouts, [2, 4, 2]);
 });
 
+test('slow link: the timeout for an earlier release also doubles after a blocked write', LIMIT, async (t) => {
+	const { link, ups, drops } = await openLink(t, { isEarlierRelease: true });
+	const timeouts = [];
+	for (let connection = 1; connection <= 2; connection++) {
+		await ups.untilCount(connection);
+		link.send(HUGE, false);
+		link.flush();
+		let checks = 0;
+		for (; link.isUp && checks <= CHECKS; checks++) {
+			await nextTurn();
+			link.check();
+		}
+		timeouts.push([drops.at(-1), (checks - 1) / TIMING.silentChecksMax]);
+	}
+	assert.deepEqual(timeouts, [
+		['write timed out', 2],
+		['write timed out', 4],
+	]);
+});
+
 test('slow link: the appends that were queued for a lost connection are not sent on the next', LIMIT, async (t) => {
 	const { link, sockets } = await openLink(t);
 	link.send(Buffer.from('stale'), false);
