@@ -42,7 +42,9 @@ function applyWal({ warn }: Context, directory: string, checkpoint: ReadView): R
 			return checkpoint;
 		}
 		if (isLogBehindStore({ directory, walDirectory })) {
-			warn('Warning: the WAL is older than the store, as in a copy of a running member. The store can lack the writes of about the last 20 s.');
+			warn(
+				'Warning: the WAL is older than the store, so it is damaged or was copied from a running member. The store can lack the writes of about the last 20 s.',
+			);
 			return checkpoint;
 		}
 		const survivor = surveyDirectory(directory, () => walDirectory);
