@@ -75,7 +75,7 @@ export class Operator {
 			return await eventually(attempt, { what, withinMs: BLOCKED_MS, everyMs: POLL_MS });
 		} catch {
 			await this.#drill.faults.endAll();
-			return eventually(attempt, { what, withinMs: WITHIN_MS, everyMs: POLL_MS });
+			return eventually(() => this.#drill.site.maybeWidenLinks().then(attempt), { what, withinMs: WITHIN_MS, everyMs: POLL_MS });
 		}
 	}
 
@@ -108,6 +108,7 @@ export class Operator {
 				return attempt.output;
 			}
 			await this.#drill.faults.endAll();
+			await this.#drill.site.maybeWidenLinks();
 			deadline ??= performance.now() + WITHIN_MS / 2;
 			if (performance.now() > deadline) {
 				throw new Error(`a command keeps failing without any fault: ${command}\n${attempt.output}`);

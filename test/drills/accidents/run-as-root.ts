@@ -1,7 +1,10 @@
 /** The operator runs a member by hand as root for a while, and then returns to the service's user. */
+import { page } from '../site/manual.ts';
+import { TESTED } from '../site/sandbox.ts';
 
 export const accident = {
-	async strike({ faults }, { service, program }) {
+	async strike({ faults, operator }, server) {
+		const { service, program, release } = server;
 		if (program === 'etcd') {
 			return false;
 		}
@@ -13,7 +16,13 @@ export const accident = {
 			}
 		};
 		await runAs('root');
-		faults.keep(4, () => runAs('quorate'));
+		faults.keep(4, async () => {
+			await runAs('quorate');
+			// Earlier releases leave their backups to root.
+			if (release !== TESTED || server.release !== TESTED) {
+				await operator.run(page('backups.md').inline('chown'));
+			}
+		});
 		return true;
 	},
 };

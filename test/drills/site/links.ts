@@ -3,9 +3,10 @@ import { execFileSync } from 'node:child_process';
 
 const LOSS_PERCENT = 5;
 const THIN_MEGABITS = 20;
+const WIDE_MEGABITS = 10_000;
 
-export function degradeLinks({ network }, links) {
-	const run = (command, input) => execFileSync('ip', ['netns', 'exec', network.namespace, ...command.split(' ')], { input });
+export function degradeLinks(machine, links) {
+	const run = (command, input) => runOn(machine, command, input);
 	const forPeerPackets = (hook, action) => {
 		const rules = ['sport', 'dport'].map((side) => `tcp ${side} 2380 ${action}\n`).join('');
 		run('nft -f -', `table ip links {\nchain peers {\ntype filter hook ${hook} priority 0\n${rules}}\n}\n`);
@@ -17,4 +18,12 @@ export function degradeLinks({ network }, links) {
 		run(`tc class add dev eth0 parent 1: classid 1:1 htb rate ${THIN_MEGABITS}mbit quantum 1500`);
 		forPeerPackets('output', 'meta priority set 1:1');
 	}
+}
+
+export function widenThinLinks(machine) {
+	runOn(machine, `tc class change dev eth0 parent 1: classid 1:1 htb rate ${WIDE_MEGABITS}mbit quantum 1500`);
+}
+
+function runOn({ network }, command, input) {
+	execFileSync('ip', ['netns', 'exec', network.namespace, ...command.split(' ')], { input });
 }

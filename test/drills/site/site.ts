@@ -5,8 +5,9 @@ import type { ClientTls } from '../../support/clients/client-tls.ts';
 import { KvClient } from '../../support/clients/kv-client.ts';
 import type { Shape } from '../plan.ts';
 import type { Report } from '../report.ts';
-import { degradeLinks } from './links.ts';
+import { degradeLinks, widenThinLinks } from './links.ts';
 import { Machine } from './machine.ts';
+import { TESTED } from './sandbox.ts';
 import { Server } from './server.ts';
 
 const WORKSTATION = 200;
@@ -76,6 +77,18 @@ export class Site {
 		}
 	}
 
+	/** Call this while the operator is blocked. A leader of an earlier release can flood thin links with duplicates, until no write succeeds. */
+	async maybeWidenLinks(): Promise<void> {
+		const leader = this.#links === 'thin' ? await this.#leaderAmong(this.members.filter(({ release }) => release !== TESTED)) : undefined;
+		if (leader !== undefined) {
+			this.report.comment(`the links are widened, because ${leader.machine.host} leads with an earlier release`);
+			this.#links = 'good';
+			for (const { machine } of this.servers) {
+				widenThinLinks(machine);
+			}
+		}
+	}
+
 	/** Lets the server exit with the codes of a process that does not belong to the cluster. */
 	expectToLeave({ service }: Server): void {
 		for (const code of STRAY_EXIT_CODES) {
@@ -92,8 +105,12 @@ export class Site {
 
 	/** Returns the members, with the one that reports itself as the leader last. */
 	async leaderLast(): Promise<readonly Server[]> {
-		const statuses = await Promise.all(this.members.map(({ client }) => client.status(1_000).catch(() => null)));
-		const leader = this.members[statuses.findIndex((status) => status !== null && status.leader === status.memberId)];
+		const leader = await this.#leaderAmong(this.members);
 		return this.members.toSorted((a, b) => Number(a === leader) - Number(b === leader));
+	}
+
+	async #leaderAmong(servers: readonly Server[]): Promise<Server | undefined> {
+		const statuses = await Promise.all(servers.map(({ client }) => client.status(1_000).catch(() => null)));
+		return servers[statuses.findIndex((status) => status !== null && status.leader === status.memberId)];
 	}
 }
