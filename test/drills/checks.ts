@@ -25,6 +25,15 @@ export async function checkStores({ site, operator, clients }: Drill): Promise<v
 	assert.ok(gone.length === 0, `the watcher got no error, and still has ${gone.length} keys that are gone, such as ${gone.slice(0, 3)}`);
 }
 
+/** One member stands for all, because their hashes are equal. A lock that is never freed would have kept out every contender unnoticed. */
+export async function checkAtRest({ site, operator, clients }: Drill): Promise<void> {
+	const [{ client }] = site.members;
+	await clients.stop();
+	const wrong = await operator.until('the bulk data', () => clients.bulk.wrongAt(client));
+	assert.ok(wrong.length === 0, `${wrong.length} keys are missing, have another value or should be gone, such as ${wrong.slice(0, 3)}`);
+	await operator.until('the lock to be free', () => clients.lock.isFreeAt(client));
+}
+
 export function readHashes(servers: readonly Server[], revision: number) {
 	const hashOf = async ({ client }: Server) => {
 		await client.get('/app/');

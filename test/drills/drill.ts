@@ -1,7 +1,7 @@
 /** One drill: it sets up a cluster, runs the drawn steps with clients, and checks the result of each. */
 import { Dice } from '../sim/dice.ts';
 import { delay } from '../support/eventually.ts';
-import { checkDoctor, checkStores } from './checks.ts';
+import { checkAtRest, checkDoctor, checkStores } from './checks.ts';
 import { Clients } from './clients/clients.ts';
 import { Faults } from './faults.ts';
 import { Operator } from './operator.ts';
@@ -35,6 +35,7 @@ export class Drill {
 		await this.operator.until('a client to hold the lock', () => this.clients.lock.grants > 0);
 		for (const step of steps) {
 			await checkStores(this);
+			this.site.narrowLinks();
 			const accidents = step.accidents.map(({ accident, when }) => `${accident.name} ${when}`);
 			this.site.report.comment(`STEP ${step.procedure.name}, with ${accidents.join(', ')}`);
 			await this.faults.runStep(step);
@@ -45,5 +46,6 @@ export class Drill {
 		this.site.report.comment('all members restart');
 		await Promise.all(this.site.members.map(({ service }) => service.kill()));
 		await checkStores(this);
+		await checkAtRest(this);
 	}
 }

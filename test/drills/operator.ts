@@ -75,7 +75,14 @@ export class Operator {
 			return await eventually(attempt, { what, withinMs: BLOCKED_MS, everyMs: POLL_MS });
 		} catch {
 			await this.#drill.faults.endAll();
-			return eventually(() => this.#drill.site.maybeWidenLinks().then(attempt), { what, withinMs: WITHIN_MS, everyMs: POLL_MS });
+			const calmSince = performance.now();
+			return eventually(() => this.#maybeWidenLinks(calmSince).then(attempt), { what, withinMs: WITHIN_MS, everyMs: POLL_MS });
+		}
+	}
+
+	async #maybeWidenLinks(calmSince: number): Promise<void> {
+		if (performance.now() > calmSince + BLOCKED_MS) {
+			await this.#drill.site.maybeWidenLinks();
 		}
 	}
 
@@ -102,15 +109,15 @@ export class Operator {
 
 	async #complete(first: Attempt, firstCommand: string, options: CommandOptions): Promise<string> {
 		let command = firstCommand;
-		let deadline = null;
+		let calmSince = null;
 		for (let attempt = first; ; attempt = this.#start(command, options)) {
 			if ((await this.#exitOf(attempt, command, options)) === 0 || options.alreadyDone?.test(attempt.output) === true) {
 				return attempt.output;
 			}
 			await this.#drill.faults.endAll();
-			await this.#drill.site.maybeWidenLinks();
-			deadline ??= performance.now() + WITHIN_MS / 2;
-			if (performance.now() > deadline) {
+			calmSince ??= performance.now();
+			await this.#maybeWidenLinks(calmSince);
+			if (performance.now() > calmSince + WITHIN_MS / 2) {
 				throw new Error(`a command keeps failing without any fault: ${command}\n${attempt.output}`);
 			}
 			await delay(RETRY_MS);

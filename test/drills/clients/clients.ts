@@ -5,6 +5,7 @@ import { KvClient } from '../../support/clients/kv-client.ts';
 import { LeaseClient } from '../../support/clients/lease-client.ts';
 import { delay } from '../../support/eventually.ts';
 import type { Site } from '../site/site.ts';
+import { BulkData } from './bulk-data.ts';
 import { Ledger } from './ledger.ts';
 import { Lock } from './lock.ts';
 import { Watcher } from './watcher.ts';
@@ -16,6 +17,7 @@ const PAUSE_MS = 500;
 const RENEWALS_PER_HOLD = 3;
 
 export class Clients {
+	readonly bulk = new BulkData();
 	readonly ledger = new Ledger();
 	readonly watcher = new Watcher(this.ledger);
 	/** The certificates that must not get in: one without a user, and the revoked ones. */
@@ -63,6 +65,7 @@ export class Clients {
 	acceptLossAfter(revision: number): void {
 		this.#site.report.comment(`the procedure discards the writes after revision ${revision}`);
 		this.ledger.forgetAfter(revision);
+		this.bulk.forgetAfter(revision);
 		this.lock.forgetHolder();
 	}
 

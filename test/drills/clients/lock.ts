@@ -42,6 +42,10 @@ export class Lock {
 		await leases.revoke(id);
 	}
 
+	async isFreeAt(client: KvClient): Promise<boolean> {
+		return (await client.get(KEY)) === null;
+	}
+
 	/** A restore can discard the lock together with the other writes. */
 	forgetHolder(): void {
 		this.#holder = null;

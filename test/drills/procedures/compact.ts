@@ -1,6 +1,7 @@
 /** Compacts the history, sometimes physically or after a large deletion, and compares the hashes at that revision. */
 import { delay } from '../../support/eventually.ts';
 import { assertEqualHashes, readHashes } from '../checks.ts';
+import { DELETED_PREFIX } from '../clients/bulk-data.ts';
 import { commandsOf, page } from '../site/manual.ts';
 import { TESTED } from '../site/sandbox.ts';
 
@@ -11,10 +12,11 @@ export const procedure = {
 	freesSpace: true,
 	commands: 1,
 	restarts: 0,
-	async run({ site, operator, dice }) {
+	async run({ site, operator, dice, clients }) {
 		const [revision, compaction] = commandsOf(page('recovery.md').block('etcdctl compaction')).slice(-2);
 		if (dice.oneIn(3)) {
-			await operator.run('etcdctl del --prefix /app/bulk/1');
+			const deletion = await operator.run(`etcdctl del --prefix ${DELETED_PREFIX} -w json`);
+			clients.bulk.deletedBy = Number(/"revision":(\d+)/.exec(deletion)[1]);
 		}
 		const isPhysical = dice.oneIn(2);
 		const output = await operator.perform(`${revision}; ${compaction}${isPhysical ? ' --physical --command-timeout 1m' : ''}`, {

@@ -20,8 +20,8 @@ export function degradeLinks(machine, links) {
 	}
 }
 
-export function widenThinLinks(machine) {
-	runOn(machine, `tc class change dev eth0 parent 1: classid 1:1 htb rate ${WIDE_MEGABITS}mbit quantum 1500`);
+export function resizeThinLinks(machine, { isWide }) {
+	runOn(machine, `tc class change dev eth0 parent 1: classid 1:1 htb rate ${isWide ? WIDE_MEGABITS : THIN_MEGABITS}mbit quantum 1500`);
 }
 
 function runOn({ network }, command, input) {

@@ -5,7 +5,7 @@ import type { ClientTls } from '../../support/clients/client-tls.ts';
 import { KvClient } from '../../support/clients/kv-client.ts';
 import type { Shape } from '../plan.ts';
 import type { Report } from '../report.ts';
-import { degradeLinks, widenThinLinks } from './links.ts';
+import { degradeLinks, resizeThinLinks } from './links.ts';
 import { Machine } from './machine.ts';
 import { TESTED } from './sandbox.ts';
 import { Server } from './server.ts';
@@ -27,6 +27,7 @@ export class Site {
 	retired: readonly Server[] = [];
 	readonly #clients = new Map<string, KvClient>();
 	#links: Shape['links'] = 'good';
+	#areLinksWide = false;
 
 	constructor(shape: Shape, report: Report) {
 		this.shape = shape;
@@ -77,16 +78,16 @@ export class Site {
 		}
 	}
 
-	/** Call this while the operator is blocked. A leader of an earlier release can flood thin links with duplicates, until no write succeeds. */
+	/** Call this while the operator is blocked without a fault. A leader of an earlier release can flood thin links, until no write succeeds. */
 	async maybeWidenLinks(): Promise<void> {
-		const leader = this.#links === 'thin' ? await this.#leaderAmong(this.members.filter(({ release }) => release !== TESTED)) : undefined;
-		if (leader !== undefined) {
-			this.report.comment(`the links are widened, because ${leader.machine.host} leads with an earlier release`);
-			this.#links = 'good';
-			for (const { machine } of this.servers) {
-				widenThinLinks(machine);
-			}
+		const earlier = this.members.filter(({ release }) => release !== TESTED);
+		if (this.#links === 'thin' && (await this.#leaderAmong(earlier)) !== undefined) {
+			this.#resizeLinks({ isWide: true });
 		}
+	}
+
+	narrowLinks(): void {
+		this.#resizeLinks({ isWide: false });
 	}
 
 	/** Lets the server exit with the codes of a process that does not belong to the cluster. */
@@ -107,6 +108,16 @@ export class Site {
 	async leaderLast(): Promise<readonly Server[]> {
 		const leader = await this.#leaderAmong(this.members);
 		return this.members.toSorted((a, b) => Number(a === leader) - Number(b === leader));
+	}
+
+	#resizeLinks({ isWide }: { readonly isWide: boolean }): void {
+		if (isWide !== this.#areLinksWide) {
+			this.report.comment(isWide ? 'the links are widened, because an earlier release leads' : 'the links are thin again');
+			this.#areLinksWide = isWide;
+			for (const { machine } of this.servers) {
+				resizeThinLinks(machine, { isWide });
+			}
+		}
 	}
 
 	async #leaderAmong(servers: readonly Server[]): Promise<Server | undefined> {

@@ -1,5 +1,6 @@
 /** Starts the drawn cluster by the manual, and gives it data with a history. */
 import { randomBytes } from 'node:crypto';
+import { BULK_PREFIX } from '../clients/bulk-data.ts';
 import type { Drill } from '../drill.ts';
 import { commandsOf, page } from '../site/manual.ts';
 import { PREVIOUS } from '../site/sandbox.ts';
@@ -33,13 +34,18 @@ export async function setUp(drill: Drill): Promise<void> {
 }
 
 /** The keys are written in random order, and some several times, so that a compaction touches most pages. */
-async function writeBulk({ site, operator, dice }: Drill): Promise<void> {
+async function writeBulk({ site, operator, dice, clients }: Drill): Promise<void> {
 	const puts = site.shape.dataMegabytes * 1_000;
 	const keys = dice.fork();
-	site.report.comment(`a client makes ${puts} puts of ${VALUE_BYTES} bytes under /app/bulk/`);
-	const put = (key: number) => ({ request_put: { key: Buffer.from(`/app/bulk/${key}`), value: randomBytes(VALUE_BYTES) } });
+	site.report.comment(`a client makes ${puts} puts of ${VALUE_BYTES} bytes under ${BULK_PREFIX}`);
+	const put = (key: number) => ({ request_put: { key: Buffer.from(`${BULK_PREFIX}${key}`), value: randomBytes(VALUE_BYTES) } });
 	for (let done = 0; done < puts; done += PUTS_PER_TRANSACTION) {
 		const success = [...new Set(Array.from({ length: PUTS_PER_TRANSACTION }, () => keys.below(0.8 * puts)))].map(put);
 		await operator.until('a transaction', () => site.members[0].client.txn({ success }));
+		for (const {
+			request_put: { key, value },
+		} of success) {
+			clients.bulk.values.set(key.toString(), new TextDecoder().decode(value));
+		}
 	}
 }
