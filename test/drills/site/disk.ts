@@ -29,6 +29,8 @@ export class Disk {
 
 	removeBallast(): void {
 		rmSync(this.#ballast, { force: true });
+		// Otherwise a power cut would fill the disk again.
+		execFileSync('sync', [this.path]);
 	}
 
 	/** Discards everything that was not fsynced. The machine's processes must have been killed. */
