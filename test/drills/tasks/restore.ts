@@ -11,8 +11,8 @@ export async function revisionHeldBy({ clients, operator }: Drill, server: Serve
 	return revision;
 }
 
-/** `printed` is the import command for m1. The restored cluster must have every write up to `revision`. */
-export async function restoreAll(drill: Drill, printed: string, revision: number): Promise<void> {
+/** `printed` is the import command for m1, and `afterImport` has further commands. The restored cluster must have every write up to `revision`. */
+export async function restoreAll(drill: Drill, printed: string, revision: number, afterImport: readonly string[] = []): Promise<void> {
 	const { site, operator, clients } = drill;
 	const recovery = page('recovery.md');
 	await operator.stop(site.members);
@@ -22,6 +22,9 @@ export async function restoreAll(drill: Drill, printed: string, revision: number
 		const remedy = (output: string) =>
 			/exists|not empty|already|found data/.test(output) ? operator.changeFiles(server, `rm -r ${server.dataDir}`) : null;
 		await operator.perform(`${server.adapt(printed)} ${recovery.inline('--mark-compacted')}`, { on: server, remedy });
+		for (const command of afterImport) {
+			await operator.changeFiles(server, server.adapt(command));
+		}
 		if (server.joinCommand !== null) {
 			await operator.changeFiles(server, server.adapt(page('joined-members.md').block('joined.json')));
 		}
