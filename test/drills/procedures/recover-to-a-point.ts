@@ -12,7 +12,9 @@ export const procedure = {
 		const { site, operator, clients } = drill;
 		const backups = page('backups.md');
 		const [{ client }] = site.members;
-		await operator.run(backups.inline('backup status'));
+		// After a failed backup, the schedule pauses for longer than the operator repeats a command.
+		const remedy = (output: string) => (/last backup attempt failed/.test(output) ? operator.run(backups.inline('backup now')) : null);
+		await operator.run(backups.inline('backup status'), { remedy });
 		await operator.run('etcdctl put /app/color blue');
 		const revision = await operator.until('a write', () => clients.ledger.write(client));
 		await operator.run('etcdctl del /app/color');
