@@ -329,7 +329,9 @@ test('dashboard: keys: the page edits, creates and deletes', async () => {
 	await made.click();
 	await page.getByLabel('New value').fill('by hand, again');
 	await page.getByRole('button', { name: 'Save' }).click();
-	await eventually(async () => (await client.get('made-here')) === 'by hand, again', { what: 'the change to be saved' });
+	// A deletion applies only to the version on screen, so the page must show the saved value first.
+	await page.locator('section > pre').filter({ hasText: 'by hand, again' }).waitFor();
+	assert.equal(await client.get('made-here'), 'by hand, again');
 	await page.getByRole('button', { name: 'Delete' }).click();
 	await eventually(async () => (await client.get('made-here')) === null, { what: 'the key to be deleted' });
 	await page.getByRole('heading', { name: 'Versions' }).waitFor({ state: 'detached' });
