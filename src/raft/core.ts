@@ -126,6 +126,10 @@ export class RaftCore {
 		if (log.dispatched < log.commit || install !== null || membershipUpTo > log.applied) {
 			return true;
 		}
+		// A TimeoutNow that arrived while this member could not campaign is tried again after the next `applied`.
+		if (state.role === 'follower' && state.hasTimeoutNow) {
+			return true;
+		}
 		if (state.role !== 'leader') {
 			return (state.role !== 'follower' || state.promised > log.commit) && !ledger.isIdle;
 		}

@@ -74,6 +74,7 @@ const REGRESSIONS: readonly (readonly [string, number, WorldOptions])[] = [
 	],
 	['the same with pre-vote and CheckQuorum, starting from one member', 543, { size: 1, spares: 12 }],
 	['the same when the two removed members have the longer logs', 252, { size: 3, spares: 16 }],
+	['TimeoutNow reaches a follower just before its stalled disk recovers', 907690239, { size: 3, spares: 16 }],
 ];
 for (const [what, seed, options] of REGRESSIONS) {
 	test(`raft: random cluster: seed ${seed}: ${what}`, () => {
