@@ -3,7 +3,10 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { orNull } from '../../base/reason.ts';
 
-/** `descriptor` is that of the new `file`. A failure is ignored, because root may lack CAP_CHOWN, and can use the file either way. */
+/** The bit of CAP_DAC_OVERRIDE in a set of capabilities (linux/capability.h). */
+const CAP_DAC_OVERRIDE = 0b10n;
+
+/** `descriptor` is that of the new `file`. A failure is ignored, because root may lack CAP_CHOWN. */
 export function inheritOwner(file: string, descriptor: number, { ownedLike = path.dirname(file) } = {}): void {
 	copyOwner(ownedLike, descriptor);
 }
@@ -19,7 +22,14 @@ export function inheritDirectoryOwner(directory: string, { ownedLike = path.dirn
 
 function copyOwner(from: string, descriptor: number): void {
 	const owner = process.geteuid?.() === 0 ? orNull(() => fs.statSync(from)) : null;
-	if (owner !== null && owner.uid !== 0) {
+	if (owner !== null && owner.uid !== 0 && mayUseFilesOfOthers()) {
 		orNull(() => fs.fchownSync(descriptor, owner.uid, owner.gid));
 	}
+}
+
+/** In a container, root can lack this capability, and would then lock itself out of what it gives away. Only Linux lists capabilities. */
+function mayUseFilesOfOthers(): boolean {
+	const status = orNull(() => fs.readFileSync('/proc/self/status', 'utf8'));
+	const capabilities = /^CapEff:\s*([\da-f]+)$/m.exec(status ?? '')?.[1];
+	return capabilities === undefined || (BigInt(`0x${capabilities}`) & CAP_DAC_OVERRIDE) !== 0n;
 }

@@ -2,7 +2,7 @@
 // Tier: extended
 // Needs: root, etcd
 import assert from 'node:assert/strict';
-import { lchownSync, lstatSync, mkdirSync, readdirSync } from 'node:fs';
+import { chmodSync, lchownSync, lstatSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { DirectoryTarget } from '../../../src/services/backups/targets/directory.ts';
@@ -75,6 +75,25 @@ test("cluster: run as root: a backup gets the target's owner below a folder that
 	await new DirectoryTarget(target).put('restores/cluster/record', [Buffer.from('content')]);
 	assert.deepEqual(ownedByRoot(join(target, 'restores/cluster')), []);
 });
+
+for (const capabilities of ['+chown', '+chown,+dac_override']) {
+	test(`cluster: run as root: with only the capabilities ${capabilities}, a member serves and backs up on another user's volume`, async (t) => {
+		const [volume, target] = [makeTempDirectory('owned'), makeTempDirectory('owned')];
+		for (const directory of [volume, target]) {
+			lchownSync(directory, NOBODY, 0);
+			chmodSync(directory, 0o775);
+		}
+		const member = await startMember({
+			dataDir: join(volume, 'data'),
+			flags: { 'backup-target': target },
+			wrap: (command, args) => ({ command: 'setpriv', args: [`--bounding-set=-all,${capabilities}`, '--inh-caps=-all', command, ...args] }),
+		});
+		t.after(() => member.kill());
+		await member.client.put('key', 'value');
+		const { code, stderr } = await quorateCtl(member.clientUrl, ['backup', 'now', '--command-timeout=60s']);
+		assert.equal(code, 0, stderr);
+	});
+}
 
 function pathsIn(directory: string): readonly string[] {
 	return ['', ...readdirSync(directory, { recursive: true, encoding: 'utf8' })].map((name) => join(directory, name));
