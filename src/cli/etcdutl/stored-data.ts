@@ -62,11 +62,10 @@ function applyWal({ warn }: Context, directory: string, checkpoint: ReadView): R
 		if (!(error instanceof FatalError || isSystemError(error))) {
 			throw error;
 		}
-		if (!hasCleanStop(directory)) {
-			const problem = `cannot read the WAL, which may hold the last writes (${reasonOf(error)})`;
-			throw new Failure(EXIT.error, `${problem}. To continue without those writes, add --skip-wal.`, { cause: error });
-		}
-		warn(`Warning: cannot read the WAL (${reasonOf(error)}). Using the store as the member saved it when it stopped.`);
+		const consequence = hasCleanStop(directory)
+			? 'Using the store as the member saved it when it stopped.'
+			: 'Using only the store, which can lack the writes of about the last 20 s.';
+		warn(`Warning: cannot read the WAL (${reasonOf(error)}). ${consequence}`);
 		return checkpoint;
 	}
 }

@@ -1,4 +1,4 @@
-/** etcdutl must see every acknowledged write in the directory of a killed member, or fail. */
+/** etcdutl must see every acknowledged write in the directory of a killed member, or warn. */
 // Tier: extended
 // Placement: own
 import assert from 'node:assert/strict';
@@ -91,11 +91,11 @@ describe('storage: offline commands: a killed member with a separate WAL directo
 		assert.equal((await json('hashkv', moved))['hash'], hash);
 	});
 
-	test('without the WAL, a command fails and names the flag with which it works', async () => {
+	test('without the WAL, a command reads the store and warns of the missing writes', async () => {
 		renameSync(walDir, `${walDir}-lost`);
-		const { code, stderr } = await etcdutl('hashkv', dataDir);
-		assert.match(`${code} ${stderr}`, /^1 .*cannot read the WAL.*--wal-dir.*--skip-wal/);
-		await json('hashkv', dataDir, '--skip-wal');
+		const { code, stdout, stderr } = await etcdutl('hashkv', dataDir);
+		assert.match(`${code} ${stderr}`, /^0 Warning: cannot read the WAL.*--wal-dir.*can lack the writes/);
+		assert.equal(stdout, (await etcdutl('hashkv', dataDir, '--skip-wal')).stdout);
 	});
 });
 
