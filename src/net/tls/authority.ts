@@ -111,7 +111,12 @@ export async function renew(directory: string, certificate: string, { years, hos
 		throw new Error(`the CA itself expires at ${new Date(root.validTo).toISOString()}; create a new CA`);
 	}
 	const { renewCertificate } = await loadLibrary();
-	const made = await renewCertificate(authority, certificate, { notBefore: wanted.notBefore, notAfter, ...(hosts === undefined ? {} : { hosts }) });
+	// The library gets only the certificate that was verified, because it could find another one in the caller's text.
+	const made = await renewCertificate(authority, old.toString(), {
+		notBefore: wanted.notBefore,
+		notAfter,
+		...(hosts === undefined ? {} : { hosts }),
+	});
 	// Prefer the name recorded in issued.jsonl, because a proxy's certificate has no common name.
 	const noted = readIssued(directory).findLast(({ serial }) => serial === normalizeSerial(old.serialNumber));
 	noteIssued(directory, noted?.name ?? commonNameOf(old), made);

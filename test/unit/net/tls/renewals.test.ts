@@ -32,6 +32,14 @@ test('tls: renewals: only valid member certificates from this CA are renewed', a
 	await assert.rejects(new MemberRenewals(pki.directory).renew(read(member.cert)), /is revoked/);
 });
 
+test('tls: renewals: only the verified certificate of a request is renewed, whatever else its text contains', async () => {
+	const pki = await TestPki.make();
+	const member = readFileSync((await pki.issue('m', { fromDays: -10, toDays: 1 })).cert, 'utf8');
+	const foreign = await makeSelfSigned({ commonName: 'root', hosts: [], purposes: ['client'], ...validity(1) });
+	const renewed = await new MemberRenewals(pki.directory).renew(foreign.certificate.replaceAll('CERTIFICATE', 'OTHER') + member);
+	assert.equal(new X509Certificate(renewed).subject, new X509Certificate(member).subject);
+});
+
 test('tls: renewals: a self-signed certificate is renewed with its own key', async () => {
 	const pki = await TestPki.make();
 	const made = await makeSelfSigned({ commonName: 'quorate', hosts: ['127.0.0.1'], purposes: ['server', 'client'], ...validity(1) });
