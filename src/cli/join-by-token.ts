@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { fingerprintOf, type JoinToken, proofOf, readToken, unseal } from '../admin/ctl/members/join-token.ts';
+import { authorityMatching, type JoinToken, proofOf, readToken, unseal } from '../admin/ctl/members/join-token.ts';
 import { resolveSecurity } from '../admin/preflight/join-security.ts';
 import { directoryOf, textOf, withJoined } from '../admin/preflight/joined.ts';
 import { FatalError } from '../base/exit-codes.ts';
@@ -117,15 +117,16 @@ async function redeem(url: URL, token: JoinToken): Promise<Admission> {
 }
 
 async function fetchAuthority(url: URL, fingerprint: string): Promise<string> {
-	// This connection is unverified, so the CA certificate is trusted only if its fingerprint matches.
+	// This connection is unverified, so only the CA certificates that the fingerprint covers are trusted.
 	const { authority } = (await requestJson(url, { tls: { rejectUnauthorized: false } })) as Admission;
-	if (authority === null || fingerprintOf(authority) !== fingerprint) {
+	const trusted = typeof authority === 'string' ? authorityMatching(authority, fingerprint) : null;
+	if (trusted === null) {
 		throw new FatalError(
 			'join_failed',
 			`--join: ${url.origin} does not belong to the token's cluster: its CA certificate has a different fingerprint`,
 		);
 	}
-	return authority;
+	return trusted;
 }
 
 async function requestJson(url: URL, request: HttpRequest & Pick<HttpOptions, 'tls'>): Promise<unknown> {

@@ -6,11 +6,13 @@
 
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes, X509Certificate } from 'node:crypto';
 import type { JoinCertificates } from '../../../base/invitations.ts';
+import { orNull } from '../../../base/reason.ts';
+import { readPem } from '../../../net/tls/lenient-pem.ts';
 
 export interface JoinToken {
 	readonly name: string;
 	readonly secret: Uint8Array;
-	/** The SHA-256 of the cluster's CA certificate. Null without TLS, or if the CA is in the system's trust store. */
+	/** The SHA-256 of the cluster's CA certificates. Null without TLS, or if the CA is in the system's trust store. */
 	readonly fingerprint: string | null;
 }
 
@@ -31,9 +33,13 @@ const CIPHER = 'aes-256-gcm';
 export const MEMBER_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 const TEXT = /^([^:]+):([A-Za-z0-9_-]{22})(?::([A-Za-z0-9_-]{43}))?$/;
 
-/** `authority` is the CA certificate in PEM format, or null. */
+/** `authority` is the content of the CA file, or null. Throws if it has no certificate. */
 export function makeToken(name: string, authority: string | null): JoinToken {
-	return { name, secret: randomBytes(SECRET_BYTES), fingerprint: authority === null ? null : fingerprintOf(authority) };
+	const certificates = authority === null ? null : certificatesIn(authority);
+	if (certificates?.length === 0) {
+		throw new Error('the CA file (--cacert, or ca.crt in --pki) must contain a certificate in PEM format');
+	}
+	return { name, secret: randomBytes(SECRET_BYTES), fingerprint: certificates === null ? null : fingerprintOf(certificates) };
 }
 
 export function writeToken({ name, secret, fingerprint }: JoinToken): string {
@@ -46,9 +52,24 @@ export function readToken(text: string): JoinToken | null {
 	return MEMBER_NAME.test(name) ? { name, secret: Buffer.from(secret, 'base64url'), fingerprint } : null;
 }
 
-/** Hashes the first certificate in `pem`. Throws if there is none. */
-export function fingerprintOf(pem: string): string {
-	return createHash('sha256').update(new X509Certificate(pem).raw).digest('base64url');
+/**
+ * Returns the certificates in `pem` that the fingerprint covers, as PEM, or null if it does not match. The token of a release before 0.8.0 covers
+ * only the first certificate of a CA file.
+ */
+export function authorityMatching(pem: string, fingerprint: string): string | null {
+	const all = certificatesIn(pem);
+	const covered = [all, all.slice(0, 1)].find((each) => each.length > 0 && fingerprintOf(each) === fingerprint);
+	return covered?.map((certificate) => certificate.toString()).join('') ?? null;
+}
+
+function fingerprintOf(certificates: readonly X509Certificate[]): string {
+	return certificates.reduce((hash, { raw }) => hash.update(raw), createHash('sha256')).digest('base64url');
+}
+
+/** Omits malformed certificates, which cannot be trust anchors. */
+function certificatesIn(pem: string): readonly X509Certificate[] {
+	const blocks = readPem(Buffer.from(pem)).filter(({ label }) => label.endsWith('CERTIFICATE'));
+	return blocks.flatMap(({ text }) => orNull(() => new X509Certificate(text)) ?? []);
 }
 
 /** Returns the proof that the new machine presents, and the proof's hash (`id`), which the cluster uses to look up the bundle. Both are hex. */

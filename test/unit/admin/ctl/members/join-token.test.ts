@@ -1,7 +1,8 @@
 import { deepEqual, equal, notEqual } from 'node:assert/strict';
-import { createHash } from 'node:crypto';
+import { createHash, X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
-import { makeToken, proofOf, readToken, seal, unseal, writeToken } from '../../../../../src/admin/ctl/members/join-token.ts';
+import { authorityMatching, makeToken, proofOf, readToken, seal, unseal, writeToken } from '../../../../../src/admin/ctl/members/join-token.ts';
+import { forge } from '../../../../support/certificates/forge.ts';
 
 const BUNDLE = { options: { name: 'm4' }, certificates: null };
 
@@ -24,4 +25,20 @@ test('ctl: join token: the cluster stores the hash of the proof, and neither rev
 	const { proof, id } = proofOf(token);
 	equal(id, createHash('sha256').update(Buffer.from(proof, 'hex')).digest('hex'));
 	notEqual(proof, Buffer.from(token.secret).toString('hex'));
+});
+
+const [FIRST, SECOND, FOREIGN] = [1, 2, 3].map(() => forge(null, {}).pem);
+
+test('ctl: join token: its fingerprint covers every certificate of a CA file', () => {
+	const { fingerprint } = makeToken('m4', `# old\n${FIRST}# new\n${SECOND}`);
+	equal(authorityMatching(FIRST + SECOND, fingerprint), FIRST + SECOND);
+	equal(authorityMatching(FIRST + SECOND + FOREIGN, fingerprint), null);
+});
+
+test("ctl: join token: a certificate that a server appends to the token's CA is not trusted", () => {
+	equal(authorityMatching(FIRST + FOREIGN, makeToken('m4', FIRST).fingerprint), FIRST);
+});
+
+test('ctl: join token: with one CA, the fingerprint is that of earlier releases', () => {
+	equal(makeToken('m4', FIRST).fingerprint, createHash('sha256').update(new X509Certificate(FIRST).raw).digest('base64url'));
 });
