@@ -49,3 +49,12 @@ for (const [name, pattern, allowed] of PARTS) {
 		assert.deepEqual(users, allowed.toSorted(), `build listeners with ${BUILDER}; ${name}: used in ${users.join(', ')}`);
 	});
 }
+
+test("tidy: listeners: no request handler reads the client's certificate from the socket, which has none once it is closed", () => {
+	const readers = files.filter(({ path, code }) => /^src\/(server|proxy)\//.test(path) && /\bgetPeerCertificate\b/.test(code));
+	assert.deepEqual(
+		readers.map(({ path }) => path),
+		[],
+		'use clientNameOf in src/net/tls/secure-socket.ts',
+	);
+});

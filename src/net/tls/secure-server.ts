@@ -3,7 +3,6 @@
  * checks. A rejected connection is logged and closed before any data is read. HTTP is set up in net/listeners/listener.ts.
  */
 
-import { X509Certificate } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { canonicalAddress } from '../../base/ip-address.ts';
@@ -11,10 +10,11 @@ import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { SYSTEM_LOOKUPS } from '../lookups.ts';
 import type { TlsAcceptor } from '../protocol-sniffer.ts';
 import { hasUnsupportedCurve, UNSUPPORTED_CURVE } from '../trust/curves.ts';
+import { certificateFromDer } from '../trust/der-certificate.ts';
 import { serialOfCertificate } from '../trust/revocation-list.ts';
 import { refusalOfAddress, refusalOfNames, refusalOfSerials } from './certificate-rules.ts';
 import { RefusalLog, type Refused } from './refusal-log.ts';
-import { commonNameOf, setIssuerNames } from './secure-socket.ts';
+import { commonNameOf, setClientNames } from './secure-socket.ts';
 import { type PresentedChain, startHandshake } from './server-handshake.ts';
 import type { LoadedTls, TlsMaterial } from './tls-material.ts';
 import type { TrustedIssuers } from './trusted-issuers.ts';
@@ -127,9 +127,7 @@ async function verifyClient(
 	if (refusal !== null) {
 		return refusal;
 	}
-	if (errorCode === null) {
-		provideIssuerNames(socket, loaded.issuers);
-	}
+	provideNames(socket, leaf.raw, errorCode === null ? loaded.issuers : null);
 	const { remoteAddress } = socket;
 	// Unix socket clients have no address.
 	return settings.checksAddress && remoteAddress !== undefined ? refusalOfAddress(leaf, remoteAddress, SYSTEM_LOOKUPS) : null;
@@ -152,13 +150,15 @@ function refusalOfChain({ leaf, others, errorCode }: PresentedChain, { anchors, 
 	return refusalOfSerials([...serials, ...sent.map(serialOfCertificate)], revoked);
 }
 
-/** The leaf is parsed again on demand, so that an open connection keeps no copy of it. */
-function provideIssuerNames(socket: TLSSocket, issuers: TrustedIssuers): void {
-	setIssuerNames(socket, () =>
-		issuers
-			.above(new X509Certificate(socket.getPeerCertificate().raw), Date.now())
-			.flatMap((issuer) => (hasUnsupportedCurve(issuer) ? [] : (commonNameOf(issuer.toLegacyObject()) ?? []))),
-	);
+/** The leaf is parsed again on demand, so that an open connection keeps only its bytes. `issuers` is null if OpenSSL has not verified the chain. */
+function provideNames(socket: TLSSocket, leaf: Buffer, issuers: TrustedIssuers | null): void {
+	setClientNames(socket, {
+		own: () => commonNameOf(certificateFromDer(leaf).toLegacyObject()),
+		issuers: () =>
+			(issuers?.above(certificateFromDer(leaf), Date.now()) ?? []).flatMap((issuer) =>
+				hasUnsupportedCurve(issuer) ? [] : (commonNameOf(issuer.toLegacyObject()) ?? []),
+			),
+	});
 }
 
 function clientOf(socket: TLSSocket): { readonly remote: string; readonly serverName: string } {

@@ -5,11 +5,13 @@
  * many garbage collections, and Node 24's tls.Server calls it itself. getPeerCertificate(true) links certificates without checking their signatures,
  * and crashes on some keys (net/trust/curves.ts). The leaf therefore comes from OpenSSL's session, and the others from the recorded handshake.
  */
-import { X509Certificate } from 'node:crypto';
+
+import type { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { TLSSocket, type TLSSocketOptions } from 'node:tls';
 import { certificatesSent } from '../trust/certificate-message.ts';
 import { childrenOf, elementsIn } from '../trust/der.ts';
+import { certificateFromDer } from '../trust/der-certificate.ts';
 import { type Recording, recordHandshake } from './handshake-recorder.ts';
 
 export interface PresentedChain {
@@ -83,7 +85,7 @@ function presentedChain(socket: TLSSocket & Internals, { bytes, secret }: Record
 	const error = socket._handle.verifyError();
 	const protection = secret === null ? null : { secret, suite: socket.getCipher().standardName };
 	return {
-		leaf: new X509Certificate(peer.content),
+		leaf: certificateFromDer(peer.content),
 		others: () => certificatesSent(bytes, protection).slice(1),
 		errorCode: error === null ? null : String(error.code),
 	};

@@ -3,6 +3,7 @@
  * needs no restart and does not affect open connections. Each key pair, the CA file and the CRL is a part that reloads separately.
  * If a part's new files are unusable, the error is logged and its old content stays in use.
  */
+
 import { constants, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import {
@@ -20,6 +21,7 @@ import { reasonOf } from '../../base/reason.ts';
 import { isSecured, type TlsSettings } from '../../config/settings/tls.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { TrustAnchors } from '../trust/anchors.ts';
+import { certificateFromDer } from '../trust/der-certificate.ts';
 import { checkDialedHost, subjectAltNameOf } from '../trust/host-names.ts';
 import { readRevokedSerials } from '../trust/revocation-list.ts';
 import { withSystemCas } from '../trust/system-cas.ts';
@@ -303,7 +305,7 @@ export function dialOptions(material: TlsMaterial): DialOptions {
 			const refusal =
 				checkHasSan(certificate) ??
 				refusalOfSerials(serialsOfChain(certificate as DetailedPeerCertificate), revoked) ??
-				refusalOfNames(new X509Certificate(certificate.raw), settings);
+				refusalOfNames(certificateFromDer(certificate.raw), settings);
 			return refusal === null ? checkDialedHost(host, certificate) : new Error(refusal);
 		},
 	};

@@ -1,10 +1,12 @@
 /** Tries a handshake between a port's listener and a dialer that has the same files. It runs in memory, and opens no port. */
+
 import { X509Certificate } from 'node:crypto';
 import { duplexPair } from 'node:stream';
 import { connect } from 'node:tls';
 import { reasonOf } from '../../base/reason.ts';
 import { SILENT } from '../../protocol/interfaces/logger.ts';
 import { hasUnsupportedCurve, UNSUPPORTED_CURVE } from '../trust/curves.ts';
+import { certificateFromDer } from '../trust/der-certificate.ts';
 import { useAnchors } from '../trust/dial.ts';
 import { alternativeNames, isValidForHost } from '../trust/host-names.ts';
 import { PEM_CERTIFICATE } from '../trust/system-cas.ts';
@@ -59,7 +61,7 @@ async function refusalsOfHandshake(material: TlsMaterial, hosts: readonly string
 		socket: near,
 		rejectUnauthorized,
 		checkServerIdentity: (_host, certificate) => {
-			const unnamed = hosts.filter((host) => !isValidForHost(new X509Certificate(certificate.raw), host));
+			const unnamed = hosts.filter((host) => !isValidForHost(certificateFromDer(certificate.raw), host));
 			return unnamed.length === 0 ? undefined : new Error(`no subject alternative name matches the advertised ${unnamed.join(', ')}`);
 		},
 	});

@@ -2,11 +2,13 @@
  * Verifies a chain as etcd does, for which every certificate in a CA file is a trust anchor. This is the second verification, for chains that OpenSSL
  * has rejected. It starts from nothing and never consults OpenSSL's error code, because one error can hide another.
  */
+
 import { createHash, X509Certificate } from 'node:crypto';
 import type { SecureContextOptions } from 'node:tls';
 import { orNull, reasonOf } from '../../base/reason.ts';
 import { type Certificate, readCertificate } from './certificate-fields.ts';
 import { maySign, nameOf, type Purpose, refusalOfPath } from './chain-rules.ts';
+import { certificateFromDer } from './der-certificate.ts';
 import { PEM_CERTIFICATE } from './system-cas.ts';
 
 interface Search {
@@ -40,7 +42,7 @@ export class TrustAnchors {
 			return `the chain has more than ${CHAIN_MAX} certificates`;
 		}
 		try {
-			const [leaf, ...intermediates] = presented.map((each) => readCertificate(each instanceof X509Certificate ? each : new X509Certificate(each)));
+			const [leaf, ...intermediates] = presented.map((each) => readCertificate(each instanceof X509Certificate ? each : certificateFromDer(each)));
 			return leaf === undefined ? 'the certificate is missing' : this.#verify({ leaf, intermediates, signaturesLeft: SIGNATURES_MAX }, purpose);
 		} catch (error) {
 			return `a certificate in the chain is malformed: ${reasonOf(error)}`;

@@ -1,8 +1,10 @@
 /** Matches host names against a certificate's subject alternative names, by the rules of VerifyHostname in Go's crypto/x509. */
-import { X509Certificate } from 'node:crypto';
+
+import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { orNull } from '../../base/reason.ts';
+import { certificateFromDer } from './der-certificate.ts';
 
 export interface AlternativeNames {
 	readonly addresses: readonly string[];
@@ -48,5 +50,5 @@ export function isValidForHost(certificate: X509Certificate, host: string): bool
 /** Extends Node's `checkServerIdentity` by the names that only Go accepts, such as `*.etcd`. */
 export function checkDialedHost(host: string, certificate: PeerCertificate): Error | undefined {
 	const error = checkServerIdentity(host, certificate);
-	return error !== undefined && certificate.raw !== undefined && isValidForHost(new X509Certificate(certificate.raw), host) ? undefined : error;
+	return error !== undefined && certificate.raw !== undefined && isValidForHost(certificateFromDer(certificate.raw), host) ? undefined : error;
 }

@@ -4,7 +4,7 @@ import { CODES } from '../../base/error-codes.ts';
 import { loggedIn } from '../../state/auth/check-user.ts';
 import { ANONYMOUS, ANY_REVISION, type Identity } from '../../state/auth/identity.ts';
 import { parseBasic } from '../http/basic-credentials.ts';
-import { addressOf, commonNameOf, secureSocketOf } from '../http/connection-caller.ts';
+import { addressOf, clientNameOf, secureSocketOf } from '../http/connection-caller.ts';
 import { pathOf } from '../http/router.ts';
 import type { Access } from './access.ts';
 import { authorize } from './callers.ts';
@@ -115,6 +115,6 @@ export class HttpUsers {
 
 	#nameInCertificate({ headers, socket }: IncomingMessage): string | null {
 		const secure = this.#namesByCertificate && headers.authorization === undefined ? secureSocketOf(socket) : null;
-		return secure === null ? null : commonNameOf(secure.getPeerCertificate());
+		return secure === null ? null : clientNameOf(secure);
 	}
 }

@@ -5,7 +5,7 @@ import { CODES } from '../../base/error-codes.ts';
 import { timerBound } from '../../base/timer-bound.ts';
 import type { RpcPeer } from '../../protocol/interfaces/rpc-engine.ts';
 import { parseGrpcTimeout } from '../grpc/grpc-timeout.ts';
-import { addressOf, commonNameOf, secureSocketOf } from '../http/connection-caller.ts';
+import { addressOf, clientNameOf, secureSocketOf } from '../http/connection-caller.ts';
 import type { Failure } from './failures.ts';
 
 const METADATA_PREFIX = 'grpc-metadata-';
@@ -52,8 +52,7 @@ export class GatewayPeer implements RpcPeer {
 	/** Adds advice for a client that sent a named certificate but no token. The error text stays, because clients log in when they receive it. */
 	explain(failure: Failure): Failure {
 		const secure = failure.message === CODES.user_empty.text ? secureSocketOf(this.connection) : null;
-		// A closed socket has no certificate.
-		const name = commonNameOf(secure?.getPeerCertificate() ?? {});
+		const name = secure === null ? null : clientNameOf(secure);
 		return name === null ? failure : { ...failure, message: `${failure.message}: ${NAME_IGNORED}` };
 	}
 

@@ -13,7 +13,7 @@ import type { MemoryPools } from '../../../protocol/interfaces/memory-pool.ts';
 import type { RpcServices } from '../../../protocol/interfaces/rpc-engine.ts';
 import { EVENT_LOOP, type EventLoop } from '../../../runtime/scheduling/event-loop.ts';
 import { ReadScheduler } from '../../../runtime/scheduling/read-scheduler.ts';
-import { addressOf, commonNameOf, secureSocketOf } from '../../http/connection-caller.ts';
+import { addressOf, clientNameOf, secureSocketOf } from '../../http/connection-caller.ts';
 import type { Callers } from '../callers.ts';
 import { CallLedger } from './call-ledger.ts';
 import { H2Connection, type KeepAlive } from './connection.ts';
@@ -93,7 +93,7 @@ export class H2RpcEngine {
 		const streamsMax = Math.min(maxConcurrentStreams, H2_STREAMS_MAX);
 		// The listener has already verified the certificate (net/tls/secure-server.ts).
 		const named = this.#options.namesByCertificate === true ? secureSocketOf(socket) : null;
-		const caller = { remoteAddress: addressOf(socket), certificateName: named === null ? null : commonNameOf(named.getPeerCertificate()) };
+		const caller = { remoteAddress: addressOf(socket), certificateName: named === null ? null : clientNameOf(named) };
 		const refused = (path: string, text: string): void => this.#options.refused?.(caller.remoteAddress, path, text);
 		const connection = new H2Connection(
 			{ messageBytesMax, streamsMax, readMilliseconds, handshakeMilliseconds, keepAlive },

@@ -15,7 +15,7 @@ import { GUEST, type KeyAccess, mayAccess, mayAdminister } from '../../../state/
 import type { Credentials } from '../../auth/credentials.ts';
 import { type HttpUsers, isToken } from '../../auth/http-users.ts';
 import { parseBasic } from '../../http/basic-credentials.ts';
-import { addressOf, commonNameOf, issuerNamesOf, secureSocketOf } from '../../http/connection-caller.ts';
+import { addressOf, clientNameOf, issuerNamesOf, secureSocketOf } from '../../http/connection-caller.ts';
 import { inputOf } from '../../http/request-input.ts';
 import { auditAdmission } from '../audit-trail.ts';
 import type { V2Writer } from '../quota-share.ts';
@@ -176,7 +176,7 @@ export class V2Authorizer {
 		if (secure === null) {
 			return null;
 		}
-		const names = [commonNameOf(secure.getPeerCertificate()) ?? [], issuerNamesOf(secure)].flat().map((name) => Buffer.from(name, 'utf8'));
+		const names = [clientNameOf(secure) ?? [], issuerNamesOf(secure)].flat().map((name) => Buffer.from(name, 'utf8'));
 		return this.#ports.worker.reader.read((view) => names.find((name) => readUser(view, name) !== null) ?? null);
 	}
 }

@@ -7,10 +7,11 @@ import { duplexPair } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { type ConnectionOptions, connect as connectTls, createSecureContext, TLSSocket } from 'node:tls';
 import { makeSecureServer } from '../../../../src/net/tls/secure-server.ts';
+import { clientNameOf, issuerNamesOf } from '../../../../src/net/tls/secure-socket.ts';
 import { TlsMaterial } from '../../../../src/net/tls/tls-material.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { ALLOW_LISTS } from '../../../support/certificates/allow-lists.ts';
-import { forgeCrl } from '../../../support/certificates/forge.ts';
+import { ecKeys, type Forged, forgeCrl, nameOf } from '../../../support/certificates/forge.ts';
 import { configOf, peerFlags } from '../../../support/certificates/peer-config.ts';
 import { ALL_ANCHORS_FILE, authority, filesOf, leaf, pemOf, type Shape, write } from '../../../support/certificates/shapes.ts';
 import { callTls } from '../../../support/clients/tls-caller.ts';
@@ -123,4 +124,29 @@ test('tls: listener: it closes a connection that is reset right after the handsh
 		far.once('data', (finished) => raw.write(finished, () => raw.resetAndDestroy()));
 	});
 	await closed.promise;
+});
+
+/** A certificate with its own key, and with the PEM text of `quoted` in an extension. */
+function quoting(issuer: Forged, quoted: Forged): Forged {
+	return leaf(issuer, { keys: ecKeys(), extensions: { '1.2.3.4': Buffer.from(`\n${quoted.pem}`) } });
+}
+
+test('tls: listener: an untrusted certificate does not pass as the trusted one that it quotes', async (t) => {
+	assert.equal(await isAdmitted(await listen(t), [quoting(authority(null), leaf(root))]), false);
+});
+
+test('tls: listener: a certificate does not get the name of the one that it quotes', async (t) => {
+	const port = await listen(t, '--peer-cert-allowed-cn=member');
+	assert.equal(await isAdmitted(port, [quoting(root, leaf(root, { subject: nameOf('member') }))]), false);
+});
+
+test('tls: listener: the names of a client are known after its connection has closed', async (t) => {
+	const named = authority(null, { subject: nameOf('issuer') });
+	const material = await TlsMaterial.open(configOf(peerFlags({ ...FILES, ca: write(root.pem + named.pem) })).peerTls, SILENT);
+	const { promise: closed, resolve } = Promise.withResolvers<TLSSocket>();
+	const accept = (socket: TLSSocket): void => resolve(socket.destroy());
+	const port = await portOf(t, makeSecureServer(material, { endpoint: 'peer', protocols: ['http/1.1'] }, { logger: SILENT, accept }));
+	await isAdmitted(port, [leaf(named, { subject: nameOf('client') })]);
+	const socket = await closed;
+	assert.deepEqual([clientNameOf(socket), issuerNamesOf(socket)], ['client', ['issuer']]);
 });
