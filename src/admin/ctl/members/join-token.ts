@@ -7,7 +7,6 @@
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes, X509Certificate } from 'node:crypto';
 import type { JoinCertificates } from '../../../base/invitations.ts';
 import { orNull } from '../../../base/reason.ts';
-import { readPem } from '../../../net/tls/lenient-pem.ts';
 
 export interface JoinToken {
 	readonly name: string;
@@ -32,6 +31,8 @@ const CIPHER = 'aes-256-gcm';
 /** Valid member names. `quorate pki` has the same rule, because it uses the name as a file name. */
 export const MEMBER_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 const TEXT = /^([^:]+):([A-Za-z0-9_-]{22})(?::([A-Za-z0-9_-]{43}))?$/;
+/** The labels that OpenSSL accepts in a CA file. */
+const CERTIFICATE_BLOCK = /-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----[^-]+-----END \1-----/g;
 
 /** `authority` is the content of the CA file, or null. Throws if it has no certificate. */
 export function makeToken(name: string, authority: string | null): JoinToken {
@@ -68,8 +69,7 @@ function fingerprintOf(certificates: readonly X509Certificate[]): string {
 
 /** Omits malformed certificates, which cannot be trust anchors. */
 function certificatesIn(pem: string): readonly X509Certificate[] {
-	const blocks = readPem(Buffer.from(pem)).filter(({ label }) => label.endsWith('CERTIFICATE'));
-	return blocks.flatMap(({ text }) => orNull(() => new X509Certificate(text)) ?? []);
+	return [...pem.matchAll(CERTIFICATE_BLOCK)].flatMap(([block]) => orNull(() => new X509Certificate(block)) ?? []);
 }
 
 /** Returns the proof that the new machine presents, and the proof's hash (`id`), which the cluster uses to look up the bundle. Both are hex. */
