@@ -84,8 +84,6 @@ export function makeSecureServer(
 		}
 	};
 	const server: Server = createServer((raw: Socket) => {
-		// Makes Node cache the address, which is otherwise unavailable after the connection closes.
-		void raw.remoteAddress;
 		loaded = material.current();
 		const rules = { requestCert: material.settings.requiresCertificate, handshakeTimeout: HANDSHAKE_MILLISECONDS };
 		startHandshake(
@@ -129,7 +127,7 @@ async function verifyClient(
 	}
 	provideNames(socket, leaf.raw, errorCode === null ? loaded.issuers : null);
 	const { remoteAddress } = socket;
-	// Unix socket clients have no address.
+	// Only the client of a Unix socket has no address (startHandshake).
 	return settings.checksAddress && remoteAddress !== undefined ? refusalOfAddress(leaf, remoteAddress, SYSTEM_LOOKUPS) : null;
 }
 

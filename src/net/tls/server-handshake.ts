@@ -44,6 +44,9 @@ export function startHandshake(raw: Socket, options: TLSSocketOptions & { readon
 	// The TLS socket inherits this. A client that gives up during the handshake would otherwise hold the connection until the timeout.
 	raw.allowHalfOpen = false;
 	const socket = new TLSSocket(raw, { ...options, isServer: true, rejectUnauthorized: false }) as TLSSocket & Internals;
+	// Makes Node cache the address. After a reset it is unavailable, and the client would pass for that of a Unix socket, whose address is not
+	// checked. A client that has already reset the connection cannot complete a handshake.
+	void socket.remoteAddress;
 	const fail = (error: Error): void => ports.failed(socket, error);
 	socket._releaseControl();
 	// The first listener is never removed, so that a socket error cannot become an uncaught exception. The server that takes over adds its own.

@@ -11,7 +11,7 @@ import { clientNameOf, issuerNamesOf } from '../../../../src/net/tls/secure-sock
 import { TlsMaterial } from '../../../../src/net/tls/tls-material.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { ALLOW_LISTS } from '../../../support/certificates/allow-lists.ts';
-import { ecKeys, type Forged, forgeCrl, nameOf } from '../../../support/certificates/forge.ts';
+import { der, ecKeys, type Forged, forgeCrl, nameOf, sequence } from '../../../support/certificates/forge.ts';
 import { configOf, peerFlags } from '../../../support/certificates/peer-config.ts';
 import { ALL_ANCHORS_FILE, authority, filesOf, leaf, pemOf, type Shape, write } from '../../../support/certificates/shapes.ts';
 import { callTls } from '../../../support/clients/tls-caller.ts';
@@ -107,6 +107,17 @@ test('tls: listener: the option that disables certificate compression reaches Op
 	assert.deepEqual(new Set(mock.calls.map((call) => BigInt(call.arguments[0]) >> 33n)), new Set([1n]));
 });
 
+function resetAfterHandshake(port: number, certificate: Forged): void {
+	const [near, far] = duplexPair();
+	const raw = connect({ host: '127.0.0.1', port, noDelay: true });
+	raw.pipe(far);
+	connectTls({ ...pemOf({ chain: [certificate], anchors: [root] }), socket: near, rejectUnauthorized: false });
+	far.once('data', (hello) => {
+		raw.write(hello);
+		far.once('data', (finished) => raw.write(finished, () => raw.resetAndDestroy()));
+	});
+}
+
 test('tls: listener: it closes a connection that is reset right after the handshake', { timeout: 20_000 }, async (t) => {
 	const material = await TlsMaterial.open(configOf(peerFlags(FILES)).peerTls, SILENT);
 	const closed = Promise.withResolvers();
@@ -115,15 +126,22 @@ test('tls: listener: it closes a connection that is reset right after the handsh
 		socket.on('close', closed.resolve).resume().end('admitted');
 	};
 	const port = await portOf(t, makeSecureServer(material, { endpoint: 'peer', protocols: ['http/1.1'] }, { logger: SILENT, accept }));
-	const [near, far] = duplexPair();
-	const raw = connect({ host: '127.0.0.1', port, noDelay: true });
-	raw.pipe(far);
-	connectTls({ ...pemOf({ chain: [leaf(root)], anchors: [root] }), socket: near, rejectUnauthorized: false });
-	far.once('data', (hello) => {
-		raw.write(hello);
-		far.once('data', (finished) => raw.write(finished, () => raw.resetAndDestroy()));
-	});
+	resetAfterHandshake(port, leaf(root));
 	await closed.promise;
+});
+
+test("tls: listener: it checks a peer's address even if the connection is reset right after the handshake", { timeout: 20_000 }, async (t) => {
+	const material = await TlsMaterial.open(configOf(peerFlags(FILES)).peerTls, SILENT);
+	const { promise: outcome, resolve } = Promise.withResolvers<string>();
+	const accept = (socket: TLSSocket): void => {
+		socket.destroy();
+		resolve('admitted');
+	};
+	const ports = { logger: SILENT, accept, refused: ({ reason }) => resolve(reason) };
+	const port = await portOf(t, makeSecureServer(material, { endpoint: 'peer', protocols: ['http/1.1'] }, ports));
+	const subjectAltName = sequence(der(0x87, [127, 0, 0, 9]));
+	resetAfterHandshake(port, leaf(root, { extensions: { '2.5.29.17': subjectAltName } }));
+	assert.equal(await outcome, 'the certificate is valid for 127.0.0.9, not 127.0.0.1');
 });
 
 /** A certificate with its own key, and with the PEM text of `quoted` in an extension. */
