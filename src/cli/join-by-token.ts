@@ -80,7 +80,8 @@ async function fetchInvitation(addresses: string, token: JoinToken, directory: s
 	const hint =
 		token.fingerprint === null
 			? ''
-			: '. The token may have been used or may have expired. In either case, members that require client certificates close the connection';
+			: '. The token may have been used or may have expired. In either case, members that require client certificates close the connection. ' +
+				'If the CA file has several CAs, the token must come from release 0.8.0 or later';
 	throw new FatalError('join_failed', `--join: could not redeem the token at any member: ${problems.join('; ')}${hint}`);
 }
 
