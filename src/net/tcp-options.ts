@@ -117,6 +117,6 @@ function getOption(socket: Duplex, option: number, fieldCount: number): Uint32Ar
 }
 
 /** Negative for a closed socket, which makes the call fail. Never keep the result, because the number is reused after the socket closes. */
-function descriptorOf(socket: Duplex): number {
+export function descriptorOf(socket: Duplex): number {
 	return socket.destroyed ? -1 : ((socket as { _handle?: { fd?: number } | null })._handle?.fd ?? -1);
 }

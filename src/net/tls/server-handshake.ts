@@ -12,6 +12,7 @@ import { TLSSocket, type TLSSocketOptions } from 'node:tls';
 import { certificatesSent } from '../trust/certificate-message.ts';
 import { childrenOf, elementsIn } from '../trust/der.ts';
 import { certificateFromDer } from '../trust/der-certificate.ts';
+import { closeIfClientLeft } from './dropped-errors.ts';
 import { type Recording, recordHandshake } from './handshake-recorder.ts';
 
 export interface PresentedChain {
@@ -31,7 +32,7 @@ export interface HandshakePorts {
 
 /** What tls.Server uses of a socket. */
 interface Internals {
-	readonly _handle: { verifyError(): NodeJS.ErrnoException | null; getpeername(address: object): number | undefined };
+	readonly _handle: { verifyError(): NodeJS.ErrnoException | null };
 	/** Makes the socket emit TLS errors as `error` events. */
 	_releaseControl(): void;
 }
@@ -51,9 +52,9 @@ export function startHandshake(raw: Socket, options: TLSSocketOptions & { readon
 	socket._releaseControl();
 	// The first listener is never removed, so that a socket error cannot become an uncaught exception. The server that takes over adds its own.
 	socket.on('error', () => {}).once('error', fail);
-	socket.once('end', () => closeIfReset(socket));
 	const complete = (recording: Recording | null): void => {
 		Object.assign(socket.off('error', fail), { allowHalfOpen: true, secureConnecting: false });
+		closeIfClientLeft(socket);
 		let presented: PresentedChain | null;
 		try {
 			presented = recording === null ? null : presentedChain(socket, recording);
@@ -67,16 +68,6 @@ export function startHandshake(raw: Socket, options: TLSSocketOptions & { readon
 		recordHandshake(socket, raw, complete);
 	} else {
 		socket.once('secure', () => complete(null));
-	}
-}
-
-/**
- * If a reset makes the write of the TLS 1.3 session tickets fail, Node drops the error, and no later write completes. The connection then appears
- * half-closed, and would stay open for ever. Unlike a half-closed TCP connection, it has no peer address.
- */
-function closeIfReset(socket: TLSSocket & Internals): void {
-	if (!socket.destroyed && (socket._handle.getpeername({}) ?? 0) < 0) {
-		socket.destroy();
 	}
 }
 

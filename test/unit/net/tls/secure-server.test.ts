@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
+import { join } from 'node:path';
 import { duplexPair } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { type ConnectionOptions, connect as connectTls, createSecureContext, TLSSocket } from 'node:tls';
@@ -14,6 +15,7 @@ import { ALLOW_LISTS } from '../../../support/certificates/allow-lists.ts';
 import { der, ecKeys, type Forged, forgeCrl, nameOf, sequence } from '../../../support/certificates/forge.ts';
 import { configOf, peerFlags } from '../../../support/certificates/peer-config.ts';
 import { ALL_ANCHORS_FILE, authority, filesOf, leaf, pemOf, type Shape, write } from '../../../support/certificates/shapes.ts';
+import { makeTempDirectory } from '../../../support/cleanup.ts';
 import { callTls } from '../../../support/clients/tls-caller.ts';
 import { run } from '../../../support/processes/run.ts';
 
@@ -30,6 +32,13 @@ async function portOf(t: TestContext, server: Server): Promise<number> {
 	await once(server.listen(0, '127.0.0.1'), 'listening');
 	t.after(() => server.close());
 	return (server.address() as AddressInfo).port;
+}
+
+async function pathOf(t: TestContext, server: Server): Promise<string> {
+	const path = join(makeTempDirectory('tls'), 'socket');
+	await once(server.listen(path), 'listening');
+	t.after(() => server.close());
+	return path;
 }
 
 async function listen(t: TestContext, flag = CRL_FLAG, ca = FILES.ca): Promise<number> {
@@ -107,28 +116,40 @@ test('tls: listener: the option that disables certificate compression reaches Op
 	assert.deepEqual(new Set(mock.calls.map((call) => BigInt(call.arguments[0]) >> 33n)), new Set([1n]));
 });
 
-function resetAfterHandshake(port: number, certificate: Forged): void {
+/** Closes a Unix socket, or resets a TCP connection, before the server has read the client's last flight. */
+function leaveAfterHandshake(address: number | string, certificate: Forged): void {
 	const [near, far] = duplexPair();
-	const raw = connect({ host: '127.0.0.1', port, noDelay: true });
+	const raw = typeof address === 'string' ? connect(address) : connect({ host: '127.0.0.1', port: address, noDelay: true });
 	raw.pipe(far);
 	connectTls({ ...pemOf({ chain: [certificate], anchors: [root] }), socket: near, rejectUnauthorized: false });
 	far.once('data', (hello) => {
 		raw.write(hello);
-		far.once('data', (finished) => raw.write(finished, () => raw.resetAndDestroy()));
+		far.once('data', (finished) => raw.write(finished, () => (typeof address === 'string' ? raw.destroy() : raw.resetAndDestroy())));
 	});
 }
 
-test('tls: listener: it closes a connection that is reset right after the handshake', { timeout: 20_000 }, async (t) => {
-	const material = await TlsMaterial.open(configOf(peerFlags(FILES)).peerTls, SILENT);
-	const closed = Promise.withResolvers();
-	const accept = (socket: TLSSocket): void => {
-		t.after(() => socket.destroy());
-		socket.on('close', closed.resolve).resume().end('admitted');
-	};
-	const port = await portOf(t, makeSecureServer(material, { endpoint: 'peer', protocols: ['http/1.1'] }, { logger: SILENT, accept }));
-	resetAfterHandshake(port, leaf(root));
-	await closed.promise;
-});
+for (const transport of ['TCP', 'Unix']) {
+	for (const isReading of [true, false]) {
+		const title = `it closes a ${transport} connection whose client leaves right after the handshake, while it ${isReading ? 'reads' : 'does not read'}`;
+		test(`tls: listener: ${title}`, { timeout: 20_000 }, async (t) => {
+			const material = await TlsMaterial.open(configOf(peerFlags(FILES)).peerTls, SILENT);
+			const closed = Promise.withResolvers();
+			const accept = (socket: TLSSocket): void => {
+				t.after(() => socket.destroy());
+				socket.on('close', closed.resolve).end('admitted');
+				if (isReading) {
+					socket.resume();
+				} else {
+					// Unread data holds back the `end` event.
+					socket.unshift('request');
+				}
+			};
+			const server = makeSecureServer(material, { endpoint: 'peer', protocols: ['http/1.1'] }, { logger: SILENT, accept });
+			leaveAfterHandshake(transport === 'TCP' ? await portOf(t, server) : await pathOf(t, server), leaf(root));
+			await closed.promise;
+		});
+	}
+}
 
 test("tls: listener: it checks a peer's address even if the connection is reset right after the handshake", { timeout: 20_000 }, async (t) => {
 	const material = await TlsMaterial.open(configOf(peerFlags(FILES)).peerTls, SILENT);
@@ -140,7 +161,7 @@ test("tls: listener: it checks a peer's address even if the connection is reset 
 	const ports = { logger: SILENT, accept, refused: ({ reason }) => resolve(reason) };
 	const port = await portOf(t, makeSecureServer(material, { endpoint: 'peer', protocols: ['http/1.1'] }, ports));
 	const subjectAltName = sequence(der(0x87, [127, 0, 0, 9]));
-	resetAfterHandshake(port, leaf(root, { extensions: { '2.5.29.17': subjectAltName } }));
+	leaveAfterHandshake(port, leaf(root, { extensions: { '2.5.29.17': subjectAltName } }));
 	assert.equal(await outcome, 'the certificate is valid for 127.0.0.9, not 127.0.0.1');
 });
 
