@@ -21,7 +21,8 @@ export function closeIfClientLeft(socket: TLSSocket): void {
 			socket.destroy();
 		}
 	};
-	const timer = setTimeout(check, CHECK_AFTER_MILLISECONDS).unref();
+	// After a stall, timers run before sockets are read.
+	const timer = setTimeout(() => setImmediate(check), CHECK_AFTER_MILLISECONDS).unref();
 	socket.once('end', check).once('close', () => clearTimeout(timer));
 }
 
