@@ -175,6 +175,11 @@ test('packages: deb: quorate is the only command on the PATH', () => {
 	assert.deepEqual(run('dpkg-deb', ['--contents', built('*.deb')]).match(/(?<= \.)\S*\/s?bin\/\S+/g), [COMMAND]);
 });
 
+/** The minimal system cannot resolve localhost, which is in etcd's default URLs. */
+const START_ETCD = `etcd --data-dir /tmp/etcd --listen-peer-urls http://127.0.0.1:2380 \\
+	--listen-client-urls http://127.0.0.1:2379 --advertise-client-urls http://127.0.0.1:2379 >/dev/null 2>&1 &
+etcdctl --command-timeout 60s endpoint health >&2`;
+
 test('packages: deb: on a minimal Debian system with etcd', async (t) => {
 	const root = new DebianRoot(built('*.deb'));
 	const listFiles = (): string => root.run('find /usr /etc /var/cache /var/lib -path /var/lib/dpkg -prune -o -path "*quorate*" -print');
@@ -193,8 +198,13 @@ test('packages: deb: on a minimal Debian system with etcd', async (t) => {
 	await t.test('a first installation starts the service only if etcd does not have its port', () => {
 		root.run(`mkdir -p /run/systemd/system; printf '#!/bin/sh\\necho "$@" >> /calls\\n' > /usr/bin/systemctl; chmod +x /usr/bin/systemctl`);
 		const countStarts = ': > /calls; dpkg --install /package.deb >&2; grep -c restart /calls || true; dpkg --purge quorate >&2';
-		const startEtcd = 'etcd --data-dir /tmp/etcd >/dev/null 2>&1 & etcdctl --command-timeout 60s endpoint health >&2';
-		assert.deepEqual([root.run(countStarts), root.run(`${startEtcd}; ${countStarts}`)], ['1\n', '0\n']);
+		assert.deepEqual([root.run(countStarts), root.run(`${START_ETCD}; ${countStarts}`)], ['1\n', '0\n']);
+	});
+	await t.test('an upgrade restarts the service that has the port, but does not start it beside etcd', () => {
+		const countStarts = ': > /calls; dpkg --install /package.deb >&2; grep -c restart /calls || true';
+		const makeInactive = `echo '[ "$2" != is-active ]' >> /usr/bin/systemctl`;
+		const script = [START_ETCD, 'dpkg --install /package.deb >&2', countStarts, makeInactive, countStarts, 'dpkg --purge quorate >&2'];
+		assert.equal(root.run(script.join('; ')), '1\n0\n');
 	});
 	await t.test('an unpacked package runs its own release', () => {
 		assert.match(root.run('dpkg-deb -x /package.deb /new; /new/usr/lib/quorate/node /new/usr/bin/quorate --version'), /quorate/);
