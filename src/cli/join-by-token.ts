@@ -113,14 +113,14 @@ function urlOf(address: string, { fingerprint }: JoinToken): URL {
 async function redeem(url: URL, token: JoinToken): Promise<Admission> {
 	const { proof, id } = proofOf(token);
 	const at = new URL(`${JOIN_PATH}${id}`, url);
-	const tls = token.fingerprint === null ? {} : { ca: await fetchAuthority(at, token.fingerprint) };
+	const tls = token.fingerprint === null ? {} : { ca: await fetchAuthority(at, token) };
 	return (await requestJson(new URL(WITH_SECURITY, at), { tls, method: 'POST', body: proof })) as Admission;
 }
 
-async function fetchAuthority(url: URL, fingerprint: string): Promise<string> {
-	// This connection is unverified, so only the CA certificates that the fingerprint covers are trusted.
+async function fetchAuthority(url: URL, token: JoinToken): Promise<string> {
+	// This connection is unverified, so only the CA certificates that the token authenticates are trusted.
 	const { authority } = (await requestJson(url, { tls: { rejectUnauthorized: false } })) as Admission;
-	const trusted = typeof authority === 'string' ? authorityMatching(authority, fingerprint) : null;
+	const trusted = typeof authority === 'string' ? authorityMatching(authority, token) : null;
 	if (trusted === null) {
 		throw new FatalError(
 			'join_failed',

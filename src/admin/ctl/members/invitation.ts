@@ -19,7 +19,7 @@ import { type Context, EXIT, Failure } from '../command.ts';
 import { showDuration } from '../duration.ts';
 import { memberText } from '../ids.ts';
 import { KV, LEASE } from '../methods.ts';
-import { type JoinBundle, MEMBER_NAME, makeToken, proofOf, seal, writeToken } from './join-token.ts';
+import { type JoinBundle, MEMBER_NAME, makeToken, proofOf, seal, withAuthorityMac, writeToken } from './join-token.ts';
 import type { Newcomer } from './missing-settings.ts';
 
 export type Member = pb.Member.$Properties;
@@ -96,7 +96,10 @@ export async function invite(context: Context, member: NewMember): Promise<Invit
 	const authority = isSecure ? (certificates?.authority ?? authorityOf(context, clientUrls)) : null;
 	const newcomer = { clientUrls, peerUrls: member.peerUrls, hasCertificate: certificates !== null };
 	const token = makeToken(member.name, authority);
-	const invitation: Invitation = { authority, sealed: seal({ options: optionsOf(member, clientUrls, addresses), certificates }, token) };
+	const invitation: Invitation = {
+		authority: authority === null ? null : withAuthorityMac(authority, token),
+		sealed: seal({ options: optionsOf(member, clientUrls, addresses), certificates }, token),
+	};
 	const seconds = Math.ceil(flags.milliseconds('join-ttl') / MILLISECONDS_PER_SECOND);
 	const { ID = null } = (await session.call(LEASE.grant, { TTL: longFromNumber(seconds) })).message;
 	await session.call(KV.put, {

@@ -1,17 +1,18 @@
 /**
- * The join token's format and cryptography. A token is NAME:SECRET, or NAME:SECRET:FINGERPRINT with TLS. HKDF derives two values from the secret:
+ * The join token's format and cryptography. A token is NAME:SECRET, or NAME:SECRET:FINGERPRINT with TLS. HKDF derives three values from the secret:
  * - a proof, which authenticates the new machine (the cluster stores only the proof's hash);
+ * - an HMAC key, which authenticates a CA file with several certificates;
  * - an AES-GCM key, which encrypts the bundle of options and certificates for the new machine.
  */
 
-import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes, X509Certificate } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHash, createHmac, hkdfSync, randomBytes, X509Certificate } from 'node:crypto';
 import type { JoinCertificates } from '../../../base/invitations.ts';
 import { orNull } from '../../../base/reason.ts';
 
 export interface JoinToken {
 	readonly name: string;
 	readonly secret: Uint8Array;
-	/** The SHA-256 of the cluster's CA certificates. Null without TLS, or if the CA is in the system's trust store. */
+	/** The SHA-256 of the first certificate in the cluster's CA file. Null without TLS, or if the CA is in the system's trust store. */
 	readonly fingerprint: string | null;
 }
 
@@ -36,11 +37,11 @@ const CERTIFICATE_BLOCK = /-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----[^-]+
 
 /** `authority` is the content of the CA file, or null. Throws if it has no certificate. */
 export function makeToken(name: string, authority: string | null): JoinToken {
-	const certificates = authority === null ? null : certificatesIn(authority);
-	if (certificates?.length === 0) {
+	const first = authority === null ? null : certificatesIn(authority)[0];
+	if (first === undefined) {
 		throw new Error('the CA file (--cacert, or ca.crt in --pki) must contain a certificate in PEM format');
 	}
-	return { name, secret: randomBytes(SECRET_BYTES), fingerprint: certificates === null ? null : fingerprintOf(certificates) };
+	return { name, secret: randomBytes(SECRET_BYTES), fingerprint: first === null ? null : fingerprintOf(first) };
 }
 
 export function writeToken({ name, secret, fingerprint }: JoinToken): string {
@@ -53,18 +54,29 @@ export function readToken(text: string): JoinToken | null {
 	return MEMBER_NAME.test(name) ? { name, secret: Buffer.from(secret, 'base64url'), fingerprint } : null;
 }
 
-/**
- * Returns the certificates in `pem` that the fingerprint covers, as PEM, or null if it does not match. The token of a release before 0.8.0 covers
- * only the first certificate of a CA file.
- */
-export function authorityMatching(pem: string, fingerprint: string): string | null {
-	const all = certificatesIn(pem);
-	const covered = [all, all.slice(0, 1)].find((each) => each.length > 0 && fingerprintOf(each) === fingerprint);
-	return covered?.map((certificate) => certificate.toString()).join('') ?? null;
+/** The fingerprint covers only the first certificate, so a file with more gets a comment that authenticates them. Earlier releases ignore it. */
+export function withAuthorityMac(pem: string, token: JoinToken): string {
+	const certificates = certificatesIn(pem);
+	return certificates.length > 1 ? pem + macComment(certificates, token) : pem;
 }
 
-function fingerprintOf(certificates: readonly X509Certificate[]): string {
-	return certificates.reduce((hash, { raw }) => hash.update(raw), createHash('sha256')).digest('base64url');
+/** Returns the certificates in `pem` that the token authenticates, as PEM, or null if its fingerprint does not match. */
+export function authorityMatching(pem: string, token: JoinToken): string | null {
+	const all = certificatesIn(pem);
+	const [first] = all;
+	if (first === undefined || fingerprintOf(first) !== token.fingerprint) {
+		return null;
+	}
+	return (pem.endsWith(macComment(all, token)) ? all : [first]).map((certificate) => certificate.toString()).join('');
+}
+
+function fingerprintOf({ raw }: X509Certificate): string {
+	return createHash('sha256').update(raw).digest('base64url');
+}
+
+function macComment(certificates: readonly X509Certificate[], { secret }: JoinToken): string {
+	const mac = createHmac('sha256', derive(secret, 'authority')).update(Buffer.concat(certificates.map(({ raw }) => raw)));
+	return `\n# HMAC ${mac.digest('hex')}\n`;
 }
 
 /** Omits malformed certificates, which cannot be trust anchors. */
@@ -98,6 +110,6 @@ export function unseal(text: string, { secret }: JoinToken): JoinBundle | null {
 	}
 }
 
-function derive(secret: Uint8Array, use: 'proof' | 'seal'): Buffer {
+function derive(secret: Uint8Array, use: 'proof' | 'authority' | 'seal'): Buffer {
 	return Buffer.from(hkdfSync('sha256', secret, new Uint8Array(0), `quorate join ${use}`, KEY_BYTES));
 }

@@ -1,7 +1,16 @@
 import { deepEqual, equal, notEqual } from 'node:assert/strict';
 import { createHash, X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
-import { authorityMatching, makeToken, proofOf, readToken, seal, unseal, writeToken } from '../../../../../src/admin/ctl/members/join-token.ts';
+import {
+	authorityMatching,
+	makeToken,
+	proofOf,
+	readToken,
+	seal,
+	unseal,
+	withAuthorityMac,
+	writeToken,
+} from '../../../../../src/admin/ctl/members/join-token.ts';
 import { forge } from '../../../../support/certificates/forge.ts';
 
 const BUNDLE = { options: { name: 'm4' }, certificates: null };
@@ -29,16 +38,26 @@ test('ctl: join token: the cluster stores the hash of the proof, and neither rev
 
 const [FIRST, SECOND, FOREIGN] = [1, 2, 3].map(() => forge(null, {}).pem);
 
-test('ctl: join token: its fingerprint covers every certificate of a CA file', () => {
-	const { fingerprint } = makeToken('m4', `# old\n${FIRST}# new\n${SECOND}`);
-	equal(authorityMatching(FIRST + SECOND, fingerprint), FIRST + SECOND);
-	equal(authorityMatching(FIRST + SECOND + FOREIGN, fingerprint), null);
+test('ctl: join token: it authenticates every certificate of a CA file', () => {
+	const file = `# old\n${FIRST}# new\n${SECOND}`;
+	const token = makeToken('m4', file);
+	equal(authorityMatching(withAuthorityMac(file, token), token), FIRST + SECOND);
 });
 
-test("ctl: join token: a certificate that a server appends to the token's CA is not trusted", () => {
-	equal(authorityMatching(FIRST + FOREIGN, makeToken('m4', FIRST).fingerprint), FIRST);
+test('ctl: join token: a certificate that a server adds is not trusted', () => {
+	const token = makeToken('m4', FIRST + SECOND);
+	const forgeries = [
+		FIRST + FOREIGN,
+		withAuthorityMac(FIRST + SECOND, token) + FOREIGN,
+		withAuthorityMac(FIRST + SECOND, token).replace(SECOND, SECOND + FOREIGN),
+		withAuthorityMac(FIRST + FOREIGN, makeToken('m4', FIRST)),
+	];
+	deepEqual(new Set(forgeries.map((pem) => authorityMatching(pem, token))), new Set([FIRST]));
+	equal(authorityMatching(FOREIGN + FIRST, token), null);
 });
 
-test('ctl: join token: with one CA, the fingerprint is that of earlier releases', () => {
-	equal(makeToken('m4', FIRST).fingerprint, createHash('sha256').update(new X509Certificate(FIRST).raw).digest('base64url'));
+test('ctl: join token: the fingerprint is that of earlier releases', () => {
+	for (const file of [FIRST, FIRST + SECOND]) {
+		equal(makeToken('m4', file).fingerprint, createHash('sha256').update(new X509Certificate(FIRST).raw).digest('base64url'));
+	}
 });
