@@ -27,7 +27,9 @@ const S3_KEYS = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
 
 function launch(t: TestContext, command: Command, env: Environment): void {
 	const program = new ServerProcess({ name: 'dialer', ...command, env, isReady: () => true });
-	program.start().catch(() => null);
+	program.launch();
+	// A program that cannot connect may exit before the test ends.
+	void program.ended;
 	t.after(() => program.kill());
 }
 

@@ -60,6 +60,8 @@ fullTest(
 				const { command, args } = quorateCommand(['recover', ...directories, '--yes']);
 				const killed = new ServerProcess({ name: 'recover', command, args, env: {}, isReady: (line) => line.startsWith('MEMBER') });
 				await killed.start().catch(() => {});
+				// The recovery may finish before the kill.
+				void killed.ended;
 				await delay(random.below(LAST_STEPS_MS));
 				await killed.kill();
 			}
