@@ -14,6 +14,7 @@ import { processClock } from '../src/runtime/process-clock.ts';
 import { poolMetrics } from '../src/runtime/shared-limits/pool-metrics.ts';
 import { WorkerGroup } from '../src/runtime/shared-limits/worker-group.ts';
 import type { ActorContext, OpenActor } from '../src/runtime/threads/actor-thread.ts';
+import { measureCpuWait } from '../src/server/dashboard/cpu-wait.ts';
 import { openWorkerDashboard } from '../src/server/dashboard/wiring.ts';
 import { openDiagnostics } from '../src/server/diagnostics/wiring.ts';
 import { guardDisk } from '../src/server/disk/wiring.ts';
@@ -96,8 +97,9 @@ async function openFeatures(context: ApiContext) {
 		overload: frontEnd?.overload() ?? null,
 	}));
 	const facts = factsRoute(FACTS_PATH, async () => {
+		const cpuWait = measureCpuWait();
 		const { collectFacts } = await import('../src/admin/doctor/member/collect.ts');
-		return collectFacts(config, self.memberId, readers.sizes().usedBytes);
+		return { ...(await collectFacts(config, self.memberId, readers.sizes().usedBytes)), cpuWaitMs: await cpuWait };
 	});
 	return {
 		migration,

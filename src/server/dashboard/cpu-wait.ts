@@ -5,6 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { orNull } from '../../base/reason.ts';
+import { sleep } from './pace.ts';
 
 interface Sample {
 	/** From performance.now(). */
@@ -18,6 +19,9 @@ export const SHORTAGE_MILLISECONDS = 2;
 /** The same window as for the fsync latency in slow-causes.ts. */
 const WINDOW_MILLISECONDS = 5_000;
 const NANOSECONDS_PER_MILLISECOND = 1_000_000;
+/** The default period of a CPU limit, so that a measurement includes the time in which the process is throttled. */
+const MEASUREMENT_MILLISECONDS = 100;
+const MEASUREMENT_WAKEUPS = 4;
 
 export class CpuWait {
 	readonly #read: () => string;
@@ -40,6 +44,16 @@ export class CpuWait {
 		}
 		return (waitedNanoseconds - first.waitedNanoseconds) / (timeSlices - first.timeSlices) / NANOSECONDS_PER_MILLISECOND;
 	}
+}
+
+/** Measures the mean wait once, without earlier samples. */
+export async function measureCpuWait(): Promise<number | null> {
+	const wait = new CpuWait();
+	wait.sample(performance.now());
+	for (let i = 0; i < MEASUREMENT_WAKEUPS; i++) {
+		await sleep(MEASUREMENT_MILLISECONDS / MEASUREMENT_WAKEUPS);
+	}
+	return wait.sample(performance.now());
 }
 
 /** The read must be synchronous: an asynchronous one would report on a thread of the pool. */

@@ -10,6 +10,7 @@ import { judgeAlerts, MEMBER_DOWN } from './reachability.ts';
 import { awaitReports, type Reports } from './reports.ts';
 import { type FactsReport, judgeCluster, judgeDifferences, judgeFsyncLatency, uncheckedOptions, uncheckedStatus } from './rules.ts';
 import { judgeSecurity, uncheckedSecurity } from './security.ts';
+import { withStarvedMembers } from './starved.ts';
 import { compareStores, type Hash } from './stores.ts';
 
 export interface ClusterPorts {
@@ -45,11 +46,11 @@ export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
 		const url = clientUrls.find((each) => !each.startsWith('unix')) ?? reports.find((each) => each.facts.id === id)?.url;
 		return url === undefined ? [] : [[id, url] as const];
 	});
+	const alerts = judgeAlerts({ state, responding: new Set(responding.map(({ id }) => id)), own: results.flatMap(({ own }) => own ?? []) });
 	return {
 		seen: `${members.length} ${members.length === 1 ? 'member' : 'members'}`,
 		...combined(
-			checked(judgeAlerts({ state, responding: new Set(responding.map(({ id }) => id)), own: results.flatMap(({ own }) => own ?? []) })),
-			checked(judgeCluster(state)),
+			checked(withStarvedMembers([...alerts, ...judgeCluster(state)], members, facts)),
 			...members.map(judgeAddon),
 			...members.map(uncheckedStatus),
 			judgeFsyncLatency(state, samples),

@@ -18,6 +18,8 @@ export interface MemberFacts {
 	/** False if the member runs with --unsafe-no-fsync. */
 	readonly flushes: boolean;
 	readonly machine: MachineFacts;
+	/** The mean wait for a CPU while these facts were collected. Null if the system does not report it, and absent in earlier releases. */
+	readonly cpuWaitMs?: number | null;
 	readonly certificates: readonly CertificateFacts[];
 	/** Absent in version 0.1.0. */
 	readonly security?: SecurityFacts;

@@ -16,6 +16,7 @@ interface Network {
 	readonly queried: string;
 	readonly isCut: (from: string, to: string) => boolean;
 	readonly dead?: string;
+	readonly cpuWaitMs?: number;
 	readonly hash?: ClusterPorts['hash'];
 }
 
@@ -55,7 +56,17 @@ function examine(network: Network) {
 			assert.notEqual(name, network.dead, 'ECONNREFUSED');
 			return {
 				status: 200,
-				text: JSON.stringify({ format: 1, id: name, name, now: Date.now(), options: {}, flushes: true, machine, certificates: [] }),
+				text: JSON.stringify({
+					format: 1,
+					id: name,
+					name,
+					now: Date.now(),
+					options: {},
+					flushes: true,
+					machine,
+					certificates: [],
+					cpuWaitMs: network.cpuWaitMs,
+				}),
 			};
 		},
 		servesGrpc: async (url) => nameAt(url) !== network.dead,
@@ -84,6 +95,23 @@ test('doctor: reachability: a member that does not respond at all is down, and t
 	const diagnosis = await examine({ queried: 'm2', isCut: (_, to) => to === 'm1', dead: 'm1' });
 	assert.deepEqual(foundIn(diagnosis), ['critical etcdMembersDown m1']);
 	assert.match(diagnosis.findings[0]?.remedy ?? '', /quorate member replace m1$/);
+});
+
+test('doctor: reachability: a member with too little CPU to send its report is named, and its firewall is not the first remedy', async () => {
+	const { findings } = await examine({ queried: 'm2', isCut: (_, to) => to === 'm1', cpuWaitMs: 80 });
+	assert.deepEqual(
+		findings.map(({ name, where }) => `${name} ${where}`),
+		['peerUnreachable m1', 'cpuSaturated m1'],
+	);
+	assert.match(findings[0].remedy, /^first give m1 more CPU\. .* check the firewall/);
+});
+
+test('doctor: reachability: a short wait for a CPU is not blamed for a blocked peer port', async () => {
+	const { findings } = await examine({ queried: 'm2', isCut: (_, to) => to === 'm1', cpuWaitMs: 3 });
+	assert.deepEqual(
+		findings.map(({ name }) => name),
+		['peerUnreachable'],
+	);
 });
 
 test('doctor: stores: a failed comparison is reported as unchecked, with a nonzero exit code', async () => {

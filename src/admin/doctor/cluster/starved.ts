@@ -1,0 +1,44 @@
+/**
+ * Finds the members that have too little CPU to send their status report, on which the alert about CPU depends. Their peer connections time out too,
+ * which looks like a fault of the network. Their facts still arrive, because one thread collects those.
+ */
+import { showMs } from '../../../clients/status/format.ts';
+import { titleOf } from '../../../clients/status/member-title.ts';
+import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
+import type { Finding } from '../finding.ts';
+import type { MemberFacts } from '../member/facts.ts';
+
+/** Higher than the alert's threshold, because the measurement is brief, and a short wait does not explain a timeout. */
+const STARVED_MILLISECONDS = 10;
+const CPU_SATURATED = 'cpuSaturated';
+const CONNECTION_FINDINGS: readonly string[] = ['peerUnreachable', 'oneWay'];
+
+/** Adds a finding for each starved member. The findings about its connections stay, because the network may have a fault too. */
+export function withStarvedMembers(findings: readonly Finding[], members: readonly MemberRow[], facts: readonly MemberFacts[]): readonly Finding[] {
+	const starved = members.flatMap((member) => {
+		const waitMs = facts.find(({ id }) => id === member.id)?.cpuWaitMs ?? 0;
+		return member.isStale && waitMs >= STARVED_MILLISECONDS ? [starvedFinding(titleOf(member), waitMs)] : [];
+	});
+	const others = findings.flatMap((finding) => {
+		const { name, where, remedy } = finding;
+		if (!starved.some((each) => each.where === where)) {
+			return [finding];
+		}
+		if (CONNECTION_FINDINGS.includes(name)) {
+			return [{ ...finding, remedy: `first give ${where} more CPU. If the problem remains: ${remedy}` }];
+		}
+		return name === CPU_SATURATED ? [] : [finding];
+	});
+	return [...starved, ...others];
+}
+
+function starvedFinding(where: string, waitMs: number): Finding {
+	return {
+		name: CPU_SATURATED,
+		severity: 'warning',
+		where,
+		what: `${where} is short of CPU`,
+		why: `Each time a thread has work, it first waits ${showMs(waitMs)} ms for a CPU on average. Its peer connections can time out as a result.`,
+		remedy: 'move other work off the machine, add CPUs, or raise the CPU limit',
+	};
+}
