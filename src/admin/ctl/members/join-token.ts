@@ -32,8 +32,8 @@ const CIPHER = 'aes-256-gcm';
 /** Valid member names. `quorate pki` has the same rule, because it uses the name as a file name. */
 export const MEMBER_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 const TEXT = /^([^:]+):([A-Za-z0-9_-]{22})(?::([A-Za-z0-9_-]{43}))?$/;
-/** The labels that OpenSSL accepts in a CA file. */
-const CERTIFICATE_BLOCK = /-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----[^-]+-----END \1-----/g;
+/** The blocks that OpenSSL accepts in a CA file. It skips one whose first line is commented out. */
+const CERTIFICATE_BLOCK = /(?<=^\uFEFF?)-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----[^-]+-----END \1-----/gm;
 
 /** `authority` is the content of the CA file, or null. Throws if it has no certificate. */
 export function makeToken(name: string, authority: string | null): JoinToken {

@@ -56,8 +56,14 @@ test('ctl: join token: a certificate that a server adds is not trusted', () => {
 	equal(authorityMatching(FOREIGN + FIRST, token), null);
 });
 
+test('ctl: join token: a certificate whose first line is commented out is not trusted', () => {
+	const file = `${FIRST}#${FOREIGN}${SECOND}`;
+	const token = makeToken('m4', file);
+	equal(authorityMatching(withAuthorityMac(file, token), token), FIRST + SECOND);
+});
+
 test('ctl: join token: the fingerprint is that of earlier releases', () => {
-	for (const file of [FIRST, FIRST + SECOND]) {
+	for (const file of [FIRST, FIRST + SECOND, `\uFEFF${FIRST}`, `#${FOREIGN}${FIRST}`]) {
 		equal(makeToken('m4', file).fingerprint, createHash('sha256').update(new X509Certificate(FIRST).raw).digest('base64url'));
 	}
 });
