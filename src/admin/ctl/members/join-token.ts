@@ -37,8 +37,8 @@ const CERTIFICATE_BLOCK = /(?<=^\uFEFF?)-----BEGIN ((?:TRUSTED |X509 )?CERTIFICA
 
 /** `authority` is the content of the CA file, or null. Throws if it has no certificate. */
 export function makeToken(name: string, authority: string | null): JoinToken {
-	const first = authority === null ? null : certificatesIn(authority)[0];
-	if (first === undefined) {
+	const first = authority === null ? null : firstCertificateIn(authority);
+	if (authority !== null && first === null) {
 		throw new Error('the CA file (--cacert, or ca.crt in --pki) must contain a certificate in PEM format');
 	}
 	return { name, secret: randomBytes(SECRET_BYTES), fingerprint: first === null ? null : fingerprintOf(first) };
@@ -63,8 +63,8 @@ export function withAuthorityMac(pem: string, token: JoinToken): string {
 /** Returns the certificates in `pem` that the token authenticates, as PEM, or null if its fingerprint does not match. */
 export function authorityMatching(pem: string, token: JoinToken): string | null {
 	const all = certificatesIn(pem);
-	const [first] = all;
-	if (first === undefined || fingerprintOf(first) !== token.fingerprint) {
+	const first = firstCertificateIn(pem);
+	if (first === null || fingerprintOf(first) !== token.fingerprint) {
 		return null;
 	}
 	return (pem.endsWith(macComment(all, token)) ? all : [first]).map((certificate) => certificate.toString()).join('');
@@ -81,7 +81,12 @@ function macComment(certificates: readonly X509Certificate[], { secret }: JoinTo
 
 /** Omits malformed certificates, which cannot be trust anchors. */
 function certificatesIn(pem: string): readonly X509Certificate[] {
-	return [...pem.matchAll(CERTIFICATE_BLOCK)].flatMap(([block]) => orNull(() => new X509Certificate(block)) ?? []);
+	return [...pem.matchAll(CERTIFICATE_BLOCK)].flatMap(([block]) => firstCertificateIn(block) ?? []);
+}
+
+/** OpenSSL chooses the certificate, so that every release computes the same fingerprint for a file. */
+function firstCertificateIn(pem: string): X509Certificate | null {
+	return orNull(() => new X509Certificate(pem));
 }
 
 /** Returns the proof that the new machine presents, and the proof's hash (`id`), which the cluster uses to look up the bundle. Both are hex. */
