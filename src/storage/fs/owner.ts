@@ -20,9 +20,15 @@ export function inheritDirectoryOwner(directory: string, { ownedLike = path.dirn
 	}
 }
 
-function copyOwner(from: string, descriptor: number): void {
+/** Returns null if this process keeps what it creates. */
+export function ownerToInherit(from: string): Pick<fs.Stats, 'uid' | 'gid'> | null {
 	const owner = process.geteuid?.() === 0 ? orNull(() => fs.statSync(from)) : null;
-	if (owner !== null && owner.uid !== 0 && mayUseFilesOfOthers()) {
+	return owner !== null && owner.uid !== 0 && mayUseFilesOfOthers() ? owner : null;
+}
+
+function copyOwner(from: string, descriptor: number): void {
+	const owner = ownerToInherit(from);
+	if (owner !== null) {
 		orNull(() => fs.fchownSync(descriptor, owner.uid, owner.gid));
 	}
 }

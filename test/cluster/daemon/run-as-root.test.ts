@@ -2,7 +2,7 @@
 // Tier: extended
 // Needs: root, etcd
 import assert from 'node:assert/strict';
-import { chmodSync, lchownSync, lstatSync, mkdirSync, readdirSync } from 'node:fs';
+import fs, { chmodSync, lchownSync, lstatSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { DirectoryTarget } from '../../../src/services/backups/targets/directory.ts';
@@ -74,6 +74,40 @@ test("cluster: run as root: a backup gets the target's owner below a folder that
 	mkdirSync(join(target, 'restores'));
 	await new DirectoryTarget(target).put('restores/cluster/record', [Buffer.from('content')]);
 	assert.deepEqual(ownedByRoot(join(target, 'restores/cluster')), []);
+});
+
+test('cluster: run as root: a stop before any change of ownership leaves no backup folder to root', async (t) => {
+	const target = makeTempDirectory('owned');
+	lchownSync(target, NOBODY, NOBODY);
+	const { fchownSync } = fs;
+	const leftAtEachChange = [];
+	t.mock.method(fs, 'fchownSync', (...args) => {
+		leftAtEachChange.push(ownedByRoot(target));
+		fchownSync(...args);
+	});
+	await new DirectoryTarget(target).put('snapshots/cluster/backup', [Buffer.from('content')]);
+	assert.notEqual(leftAtEachChange.length, 0);
+	assert.deepEqual(leftAtEachChange.flat(), []);
+});
+
+test("cluster: run as root: the target's owner can list backups beside a temporary folder of root", async (t) => {
+	const target = makeTempDirectory('owned');
+	lchownSync(target, NOBODY, NOBODY);
+	await new DirectoryTarget(target).put('snapshots/cluster/backup', [Buffer.from('content')]);
+	mkdirSync(join(target, 'snapshots/other.1-2.tmp'), { mode: 0o700 });
+	// The directories above the target may be private.
+	const before = process.cwd();
+	process.chdir(target);
+	process.seteuid(NOBODY);
+	t.after(() => {
+		process.seteuid(0);
+		process.chdir(before);
+	});
+	const entries = await new DirectoryTarget('/proc/self/cwd').list('snapshots');
+	assert.deepEqual(
+		entries.map(({ name }) => name),
+		['snapshots/cluster/backup'],
+	);
 });
 
 for (const capabilities of ['+chown', '+chown,+dac_override']) {

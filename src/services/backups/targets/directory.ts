@@ -1,12 +1,12 @@
 /** A backup target in a local or network directory. The directory is never created: if a mount were missing, backups would fill the local disk. */
 import { createReadStream, type Dirent } from 'node:fs';
-import { open, readdir, rename, rm, stat } from 'node:fs/promises';
+import { open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, relative, sep } from 'node:path';
 import { readOnlyHint } from '../../../base/reason.ts';
 import { errnoOf, fsyncDirectoryAsync, isMissing, isTemporary, makeDirectory, temporaryName } from '../../../storage/fs/durable-files.ts';
 import { fdatasyncAsync, fsyncAsync } from '../../../storage/fs/fsync.ts';
 import { isDiskFull } from '../../../storage/fs/full-disk.ts';
-import { inheritDirectoryOwner, inheritOwner } from '../../../storage/fs/owner.ts';
+import { inheritDirectoryOwner, inheritOwner, ownerToInherit } from '../../../storage/fs/owner.ts';
 import type { BackupEntry, BackupTarget, Content } from '../target.ts';
 import { reasonWithCause, TargetError } from './error.ts';
 import { checkName, isBelow, sortedByName } from './names.ts';
@@ -57,8 +57,7 @@ export class DirectoryTarget implements BackupTarget {
 	async list(folder: string): Promise<readonly BackupEntry[]> {
 		try {
 			await this.#requireDirectory();
-			const found = await readdir(join(this.location, folder), { recursive: true, withFileTypes: true }).catch(onErrno('ENOENT', []));
-			const files = found.filter((entry) => entry.isFile() && !isTemporary(entry.name));
+			const files = await filesBelow(join(this.location, folder));
 			// An entry is null if its file was removed during the listing.
 			const entries = await Promise.all(files.map((entry) => this.#entryOf(entry).catch(onErrno('ENOENT', null))));
 			return sortedByName(entries.filter((entry) => entry !== null && isBelow(folder, entry.name)) as readonly BackupEntry[]);
@@ -93,9 +92,7 @@ export class DirectoryTarget implements BackupTarget {
 		for (const part of name.split('/').slice(0, -1)) {
 			const folder = join(parent, part);
 			if ((await stat(folder).catch(onErrno('ENOENT', null))) === null) {
-				// Without a pause between the two calls, a shutdown can hardly leave the folder to root.
-				makeDirectory(folder);
-				inheritDirectoryOwner(folder, { ownedLike });
+				await makeFolder(folder, { ownedLike });
 				await fsyncDirectoryAsync(parent);
 			}
 			ownedLike = (await stat(folder)).uid === 0 ? ownedLike : folder;
@@ -125,6 +122,30 @@ export class DirectoryTarget implements BackupTarget {
 	}
 }
 
+/** A folder that root gives away gets its name last. Otherwise, a stop in between would leave a folder that the usual user cannot read. */
+async function makeFolder(folder: string, owner: { readonly ownedLike: string }): Promise<void> {
+	if (ownerToInherit(owner.ownedLike) !== null) {
+		const temporary = temporaryName(folder);
+		makeDirectory(temporary);
+		inheritDirectoryOwner(temporary, owner);
+		// The rename fails if another writer has filled the folder first, or if the file system cannot rename folders.
+		await rename(temporary, folder).catch(() => rmdir(temporary));
+	}
+	makeDirectory(folder);
+	inheritDirectoryOwner(folder, owner);
+}
+
+/** Skips temporary files and folders. */
+async function filesBelow(folder: string): Promise<readonly Dirent[]> {
+	const found = await readdir(folder, { withFileTypes: true }).catch(onErrno('ENOENT', []));
+	const entries = found.filter(({ name }) => !isTemporary(name));
+	const files: (readonly Dirent[])[] = [entries.filter((entry) => entry.isFile())];
+	for (const { name } of entries.filter((entry) => entry.isDirectory())) {
+		files.push(await filesBelow(join(folder, name)));
+	}
+	return files.flat();
+}
+
 async function write(file: string, content: Content, owner: { readonly ownedLike: string }): Promise<void> {
 	const handle = await open(file, 'wx', PRIVATE_FILE);
 	try {
@@ -150,7 +171,7 @@ async function removeStaleFiles(folder: string, now: number): Promise<void> {
 	for (const name of (await readdir(folder)).filter(isTemporary)) {
 		const path = join(folder, name);
 		const found = await stat(path).catch(() => null);
-		if (found !== null && Math.abs(now - found.mtimeMs) > STALE_MILLISECONDS) {
+		if (found?.isFile() === true && Math.abs(now - found.mtimeMs) > STALE_MILLISECONDS) {
 			await rm(path, { force: true });
 		}
 	}
