@@ -117,6 +117,8 @@ for (const capabilities of ['+chown', '+chown,+dac_override']) {
 			lchownSync(directory, NOBODY, 0);
 			chmodSync(directory, 0o775);
 		}
+		// With the sticky bit, the member cannot rename a folder that it has given away.
+		chmodSync(target, 0o1775);
 		const member = await startMember({
 			dataDir: join(volume, 'data'),
 			flags: { 'backup-target': target },

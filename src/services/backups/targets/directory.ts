@@ -129,7 +129,8 @@ async function makeFolder(folder: string, owner: { readonly ownedLike: string })
 		makeDirectory(temporary);
 		inheritDirectoryOwner(temporary, owner);
 		// The rename fails if another writer has filled the folder first, or if the file system cannot rename folders.
-		await rename(temporary, folder).catch(() => rmdir(temporary));
+		// In a sticky directory, both calls also need CAP_FOWNER.
+		await rename(temporary, folder).catch(() => rmdir(temporary).catch(() => {}));
 	}
 	makeDirectory(folder);
 	inheritDirectoryOwner(folder, owner);
