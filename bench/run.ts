@@ -18,7 +18,7 @@ import { benchSuite } from './suite/suite-command.ts';
 import { benchSweep } from './sweep/sweep.ts';
 
 const COMMANDS = [
-	{ name: 'suite', run: benchSuite, about: 'regressions against the last release, and the figures of docs/reference/performance.md' },
+	{ name: 'suite', run: benchSuite, about: 'regressions against the last release' },
 	{ name: 'conditions', run: benchConditions, about: 'real packet loss, thin links, partitions, and slow and fast disks' },
 	{ name: 'load', run: benchLoad, about: 'single loads: the Kubernetes mix, puts and gets' },
 	{ name: 'scale', run: benchScale, about: 'stores of 8 and 30 GB of Kubernetes objects' },

@@ -108,7 +108,7 @@ export const SECTIONS: readonly Section[] = [
 				headline: ['memory', 'Memory without the page cache'],
 			},
 			{ step: 'fast-one/lone-writer', conditions: 'One member, fast disk, a lone writer', figures: ['throughput'] },
-			{ step: 'values/get', conditions: 'One member, fast disk, 100 readers', figures: ['throughput'] },
+			{ step: 'values/get', conditions: 'One member, fast disk, 100 readers of 1,000 keys', figures: ['throughput'] },
 			{ step: 'values/large-put', conditions: 'One member, fast disk, four writers of 256 KiB values', figures: ['throughput'] },
 			{
 				step: 'fast-three/full-mix',

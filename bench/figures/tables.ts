@@ -1,154 +1,118 @@
-/** Renders the suite's results as Markdown: the tables of docs/reference/performance.md. */
+/** Renders the recorded cases of `bench -- conditions` as the tables and the chart of the README and the performance page. Pure. */
+import { type CaseName, COMPARED } from '../conditions/cases.ts';
 import type { Machine } from '../harness/machine.ts';
-import { ratiosOf, type Series, samplesOf, spread, valuesOf } from '../harness/results.ts';
-import { FIGURES, type Figure, showNumber } from '../harness/sample.ts';
-import { CASES, type Case, figuresOf, type Step } from '../suite/cases.ts';
-import { errorCount, RESULTS, type Recorded, type Results } from '../suite/results.ts';
+import { grouped, type Measurement, ratiosOf, type Samples, samplesOf, spread, valuesOf } from '../harness/results.ts';
+import { FIGURES, type Figure, type Sample, showNumber, sum } from '../harness/sample.ts';
+import { drawOverview } from '../overview/report.ts';
+import { type Row, SECTIONS } from './rows.ts';
 
-const PLACEMENTS = ['own', 'single'] as const;
-export const COMPARED = ['etcd', ...PLACEMENTS] as const;
-const COLUMNS = ['Metric', 'etcd', '`own`', '`single`', '`own` / etcd', '`single` / etcd'];
-const SUMMARY = [
-	{ label: 'The Kubernetes mix at full load, three members', step: 'mix-three/full', figure: 'throughput' },
-	{ label: "The mix at a third of etcd's peak, three members", step: 'mix-three/third', figure: 'writeP50' },
-	{ label: 'The mix at full load, one member', step: 'mix-one/full', figure: 'memory' },
-	{ label: '100 readers, one member', step: 'values/get', figure: 'throughput' },
-	{ label: '100 writers, one member', step: 'one/put-100', figure: 'throughput' },
-	{ label: '100 writers, three members', step: 'three/put-100', figure: 'throughput' },
-	{ label: '1 writer, three members', step: 'three/put-1', figure: 'throughput' },
-	{ label: 'SIGKILL of the leader', step: 'fail-over/kill', figure: 'longestGap' },
-	{ label: 'The mix in the 10 s after a restart of all three members', step: 'start/first', figure: 'writeP50' },
-	{ label: 'Puts in the 10 s after a restart, one member with idle CPU', step: 'start-idle/first', figure: 'writeP50' },
+type Run = Measurement & Partial<Pick<Sample, 'lists'>>;
+type Runs = Samples<Run>;
+
+export interface RecordedCase extends Runs {
+	readonly name: CaseName;
+	readonly machine: Machine;
+	/** etcd's version. */
+	readonly etcd: string;
+}
+
+export const PAGE = 'docs/reference/performance.md';
+const VERDICTS = ['Gains', 'Similar', 'Losses'] as const;
+/** A smaller median ratio counts as similar. So do runs that disagree about which system is better. */
+const SIMILAR_FACTOR = 1.1;
+const CHARTED = [
+	{ step: 'distance/leader-put', figure: 'writeP50', at: 'leader', title: 'put' },
+	{ step: 'distance/leader-renew', figure: 'getP50', at: 'leader', title: 'lease renewal' },
+	{ step: 'distance/follower-put', figure: 'writeP50', at: 'follower', title: 'put' },
+	{ step: 'distance/follower-get', figure: 'getP50', at: 'follower', title: 'linearizable get' },
 ] as const;
-/** Each projected step of `own`, and the step in which `single` has the same load. */
-const PROJECTED = { 'workers/put': 'workers/put', 'workers-mix/full': 'mix-one/full', 'workers/get': 'workers/get' };
-const LOAD_DESCRIPTIONS: Readonly<Record<string, string>> = {
-	'mix@full': 'the Kubernetes mix at full load',
-	'put@1': 'one writer',
-	'put@1+watch': 'one writer and a watcher',
-	'put@100': '100 writers',
-};
+const CHARTED_RTT_MILLISECONDS = 20;
 
-export function summaryLines(results: Results): readonly string[] {
-	const rows = summaryOf(results).map(({ label, step, figure }) => [label, FIGURES[figure].join(', '), ...figureCells(results, step, figure)]);
-	return [
-		`Measured on commit ${commitOf(results.machine)}. **The members and the load generator shared ${results.machine.cores} cores.**`,
-		'',
-		...table(['Workload', ...COLUMNS], rows),
-		'',
-		'The tables show the medians of the runs. Ratios are computed per run and shown as **median** (minimum to maximum).',
-		'A ratio above 1 is better for throughput, and a ratio below 1 is better for everything else.',
-		'If the range includes 1, the difference is not significant.',
-	];
+/** The README's table. The ratios of `own` to etcd decide whether a row is a gain or a loss. */
+export function headlineLines(runs: Runs): readonly string[] {
+	const rows = SECTIONS.flatMap(({ title, rows }) =>
+		rows.flatMap(({ step, conditions, headline }) => {
+			if (headline === undefined) {
+				return [];
+			}
+			const [figure, label] = headline;
+			const unit = FIGURES[figure][1].replace(/^\w/, ' $&');
+			const link = `[${label}](${PAGE}#${title.toLowerCase().replaceAll(' ', '-')})`;
+			const medians = COMPARED.map((system) => `${showNumber(medianOf(runs, step, figure, system))}${unit}`);
+			return [{ verdict: verdictOf(runs, step, figure), cells: [conditions, link, ...medians] }];
+		}),
+	);
+	const sorted = VERDICTS.flatMap((verdict) =>
+		rows.filter((row) => row.verdict === verdict).map(({ cells }, i) => [i === 0 ? `**${verdict}**` : '', ...cells]),
+	);
+	return table(['With `own`', 'Conditions', 'Measurement', 'etcd', '`own`', '`single`'], sorted);
 }
 
-function summaryOf(results: Results): readonly (typeof SUMMARY)[number][] {
-	return SUMMARY.filter(({ step, figure }) => isMeasured(results, step, figure));
-}
-
-export function commitOf({ commit, isDirty }: Machine): string {
-	return isDirty ? `${commit} with changes` : commit;
-}
-
-export function sourceLines({ machine, versions, seed, scale, samples, failures }: Results): readonly string[] {
-	const { cores, cpu, memoryGiB, kernel, filesystem, node } = machine;
-	const others = [
-		`etcd ${versions.etcd}`,
-		...(versions.kubeApiserver === null ? [] : [`kube-apiserver ${versions.kubeApiserver}`]),
-		...(versions.baseline === null ? [] : [`the baseline for regressions is quorate ${versions.baseline}`]),
-	];
-	return [
-		`* Commit ${commitOf(machine)}; ${others.join('; ')}.`,
-		`* ${cores} cores (${cpu}), ${memoryGiB} GiB of memory, Linux ${kernel}, ${filesystem}, Node ${node}.`,
-		`* The load average at the start was ${machine.loadBefore}.`,
-		`* Runs: ${new Set(samples.map(({ run }) => run)).size}, seed ${seed}. The raw results are in [${RESULTS}](../../${RESULTS}).`,
-		...(scale === 1 ? [] : [`* **A trial: all times were multiplied by ${scale}, so the figures are not meaningful.**`]),
-		...failures.map((failure) => `* **Failed:** ${failure}`),
-	];
-}
-
-/** Returns a section for each case that is compared with etcd. */
-export function caseSections(results: Results): readonly string[] {
-	return CASES.filter(({ systems }) => systems.includes('etcd')).flatMap((each) => {
-		const rows = each.steps.flatMap((step) => stepRows(results, each, step));
-		const head = ['Workload (warm-up + measured time)', ...COLUMNS];
-		return rows.length === 0 ? [] : ['', `## ${each.title}`, '', warmUpOf(each), '', ...table(head, rows)];
+export function sectionLines(runs: Runs): readonly string[] {
+	const head = ['Conditions', 'Metric', 'etcd', '`own`', '`single`', '`own` / etcd', '`single` / etcd'];
+	return SECTIONS.flatMap(({ title, rows }) => {
+		const cells = rows.flatMap((row) => cellsOf(runs, row));
+		return ['', `## ${title}`, '', ...table(head, cells)];
 	});
 }
 
-function warmUpOf({ warmUp, steps }: Case): string {
-	if (warmUp === null || steps[0]?.before === 'restart') {
-		return 'Each run starts new processes.';
-	}
-	const loads = Object.entries(warmUp).map(([load, seconds]) => `${seconds} s with ${LOAD_DESCRIPTIONS[load] ?? load}`);
-	return `Warm-up before the first run: ${loads.join(', then ')}.`;
+/** Has several items only if the cases were measured on different commits or machines. */
+export function sourceLines(cases: readonly RecordedCase[]): readonly string[] {
+	const groups = grouped(cases, describeSource);
+	return groups.map(([source, group]) => (groups.length === 1 ? `${source}.` : `* ${source}: ${group.map(({ name }) => `\`${name}\``).join(', ')}.`));
 }
 
-function stepRows(results: Results, each: Case, step: Step): readonly (readonly string[])[] {
-	const name = `${each.name}/${step.name}`;
-	const measured = figuresOf(step).filter((figure) => isMeasured(results, name, figure));
-	const rows = measured.map((figure) => [FIGURES[figure].join(', '), ...figureCells(results, name, figure)]);
-	const samples = COMPARED.map((system) => samplesOf(results, { step: name, system }));
-	const busy = samples.map(busyCell);
-	if (step.during === undefined && busy.some((cell) => cell !== '')) {
-		rows.push(['machine busy, %', ...busy, '', '']);
-	}
-	const lists = samples.map((runs) => runs.flatMap((run) => run.lists));
-	const counts = {
-		'failed requests (total of all runs)': samples.map(errorCount),
-		'unfinished lists (total of all runs)': lists.map((all) => all.filter(({ outcome }) => outcome !== 'complete').length),
+export function latencyChart(runs: Runs): string {
+	const samples = CHARTED.flatMap(({ step, figure, at, title }) =>
+		COMPARED.map((system) => ({ system, rtt: CHARTED_RTT_MILLISECONDS, at, title, milliseconds: medianOf(runs, step, figure, system) })),
+	);
+	return drawOverview(samples, COMPARED);
+}
+
+function describeSource({ machine, etcd }: RecordedCase): string {
+	const { commit, isDirty, cores, cpu, memoryGiB, kernel, filesystem, node } = machine;
+	const programs = `commit ${commit}${isDirty ? ' with changes' : ''} and etcd ${etcd}`;
+	return `Measured with ${programs}, on ${cores} cores (${cpu}), ${memoryGiB} GiB of memory, Linux ${kernel}, ${filesystem} and Node ${node}`;
+}
+
+function cellsOf(runs: Runs, { step, conditions, figures }: Row): readonly (readonly string[])[] {
+	const rows = figures.map((figure) => {
+		const medians = COMPARED.map((system) => showNumber(medianOf(runs, step, figure, system)));
+		const ratios = ['own', 'single'].map((system) => spread(ratiosOf(runs, { step, figure, system }, { step, figure, system: 'etcd' })));
+		const shown = ratios.map(({ min, median, max }) => `**${showNumber(median)}** (${showNumber(min)} to ${showNumber(max)})`);
+		return [FIGURES[figure].join(', '), ...medians, ...shown];
+	});
+	const counters = {
+		'failed requests in all runs': ({ errors = {} }: Run): number => sum(Object.values(errors)),
+		'unfinished lists in all runs': ({ lists = [] }: Run): number => lists.filter(({ outcome }) => outcome !== 'complete').length,
 	};
-	for (const [label, each] of Object.entries(counts)) {
-		if (each.some((count) => count > 0)) {
-			rows.push([label, ...each.map(String), '', '']);
+	for (const [label, count] of Object.entries(counters)) {
+		const totals = COMPARED.map((system) => sum(samplesOf(runs, { step, system }).map(count)));
+		if (sum(totals) > 0) {
+			rows.push([label, ...totals.map(String), '', '']);
 		}
 	}
-	const rate = showNumber(spread(valuesOf(results, { step: name, system: 'etcd', figure: 'throughput' })).median);
-	const times = step.during === 'start-kube-apiserver' ? '' : ` (${step.warmup} + ${step.seconds} s)`;
-	const title = `${step.title}${step.load.includes('THIRD') ? `: ${rate} per second` : ''}${times}`;
-	return rows.map((row, at) => [at === 0 ? title : '', ...row]);
+	return rows.map((row, i) => [i === 0 ? conditions : '', ...row]);
 }
 
-function isMeasured(results: Results, step: string, figure: Figure): boolean {
-	return COMPARED.some((system) => valuesOf(results, { step, system, figure }).length > 0);
+function verdictOf(runs: Runs, step: string, figure: Figure): (typeof VERDICTS)[number] {
+	const ratios = ratiosOf(runs, { step, figure, system: 'own' }, { step, figure, system: 'etcd' });
+	const { min, median, max } = spread(figure === 'throughput' ? ratios : ratios.map((ratio) => 1 / ratio));
+	if (min > 1 && median >= SIMILAR_FACTOR) {
+		return 'Gains';
+	}
+	return max < 1 && median <= 1 / SIMILAR_FACTOR ? 'Losses' : 'Similar';
 }
 
-/** Returns the median of each system, and the ratio of each placement to etcd. */
-function figureCells(results: Results, step: string, figure: Figure): readonly string[] {
-	const of = (system: Series['system']): Series => ({ step, system, figure });
-	const values = COMPARED.map((system) => valuesOf(results, of(system)));
-	const medians = values.map((runs) => (runs.length === 0 ? '' : showNumber(spread(runs).median)));
-	return [...medians, ...PLACEMENTS.map((system) => withSpread(ratiosOf(results, of(system), of('etcd'))))];
+function medianOf(runs: Runs, step: string, figure: Figure, system: string): number {
+	const values = valuesOf(runs, { step, system, figure });
+	if (values.length === 0) {
+		throw new Error(`the recorded runs of ${step} on ${system} have no ${figure}: measure that case again`);
+	}
+	return spread(values).median;
 }
 
-function busyCell(runs: readonly Recorded[]): string {
-	const recorded = runs.flatMap(({ busyPercent }) => busyPercent ?? []);
-	return recorded.length === 0 ? '' : spread(recorded).median.toFixed(0);
-}
-
-/** Projects the throughput limit that the busiest thread sets when every thread has its own core. */
-export function projectionTable(results: Results): readonly string[] {
-	const rows = Object.entries(PROJECTED).flatMap(([step, singleStep]) => {
-		const of: Series = { step, system: 'own', figure: 'busiestThread' };
-		const to: Series = { step: singleStep, system: 'single', figure: 'cpu' };
-		const values = ratiosOf(results, of, to);
-		const busiest = spread(valuesOf(results, of)).median;
-		const samples = samplesOf(results, of);
-		const names = new Set(samples.map(({ threads }) => threads[0]?.name));
-		const single = valuesOf(results, to);
-		const cells = [showNumber(busiest), showNumber(spread(single).median), withSpread(values), (1e6 / busiest).toFixed(0)];
-		return values.length === 0 ? [] : [[`\`${samples[0]?.load}\``, [...names].join(' or '), ...cells]];
-	});
-	const head = ['Workload', 'Busiest thread of `own`', 'Thread CPU, us', 'Total CPU of `single`, us', 'Thread / total', 'Projected limit, /s'];
-	return rows.length === 0 ? [] : table(head, rows);
-}
-
-function withSpread(values: readonly number[]): string {
-	const { min, median, max } = spread(values);
-	return values.length === 0 ? '' : `**${showNumber(median)}** (${showNumber(min)} to ${showNumber(max)})`;
-}
-
-export function table(head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] {
+function table(head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] {
 	const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
 	return [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)];
 }

@@ -8,7 +8,6 @@ export type SystemName = (typeof SYSTEMS)[number];
 
 export interface Step {
 	readonly name: string;
-	readonly title: string;
 	/** In the syntax of `npm run bench -- load`. THIRD stands for a third of the rate that etcd reached in the step `full` of the same run. */
 	readonly load: string;
 	/** Both in seconds. */
@@ -36,13 +35,12 @@ export interface Case {
 const DEFAULTS = { members: 1, hasTls: false, connections: CONNECTIONS, systems: SYSTEMS, ownFlags: '' };
 const SECURED = { ...DEFAULTS, members: 3, hasTls: true };
 const WORKERS = { ...DEFAULTS, ownFlags: '--api-lanes 8' };
-const FULL = { name: 'full', title: 'full load', load: 'mix@full', warmup: 0.3, seconds: 5 };
-const THIRD: Step = { name: 'third', title: "a third of etcd's peak rate", load: 'mix@THIRD/s', warmup: 0.3, seconds: 10, before: 'compact' };
-const PUT_100 = { name: 'put-100', title: '100 writers', load: 'put@100', warmup: 0.2, seconds: 3 };
-const PUT_1 = { name: 'put-1', title: '1 writer', load: 'put@1', warmup: 0.2, seconds: 3 };
+const FULL = { name: 'full', load: 'mix@full', warmup: 0.3, seconds: 5 };
+const THIRD: Step = { name: 'third', load: 'mix@THIRD/s', warmup: 0.3, seconds: 10, before: 'compact' };
+const PUT_100 = { name: 'put-100', load: 'put@100', warmup: 0.2, seconds: 3 };
+const PUT_1 = { name: 'put-1', load: 'put@1', warmup: 0.2, seconds: 3 };
 const KUBE: Step = {
 	name: 'kube',
-	title: 'kube-apiserver startup, 500 pod updates per second',
 	load: 'pod-updates@500/s',
 	warmup: 0,
 	seconds: 60,
@@ -71,7 +69,7 @@ export const CASES: readonly Case[] = [
 		name: 'one',
 		title: 'Puts, one member',
 		warmUp: { 'put@100': 4, 'put@1+watch': 3 },
-		steps: [PUT_100, PUT_1, { ...PUT_1, name: 'put-1-watch', title: '1 writer and a watcher', load: 'put@1+watch' }],
+		steps: [PUT_100, PUT_1, { ...PUT_1, name: 'put-1-watch', load: 'put@1+watch' }],
 	},
 	{ ...DEFAULTS, name: 'three', title: 'Puts, three members', members: 3, warmUp: { 'put@100': 10, 'put@1': 3 }, steps: [PUT_100, PUT_1] },
 	{
@@ -82,8 +80,8 @@ export const CASES: readonly Case[] = [
 		connections: MANY_CONNECTIONS,
 		warmUp: { 'put@1000': 8, 'get@1000': 5 },
 		steps: [
-			{ name: 'put', title: '1,000 writers', load: 'put@1000', warmup: 0.2, seconds: 3 },
-			{ name: 'get', title: '1,000 readers', load: 'get@1000', warmup: 0.2, seconds: 3 },
+			{ name: 'put', load: 'put@1000', warmup: 0.2, seconds: 3 },
+			{ name: 'get', load: 'get@1000', warmup: 0.2, seconds: 3 },
 		],
 	},
 	{ ...WORKERS, name: 'workers-mix', title: 'The mix with eight API workers', systems: ['own'], warmUp: { 'mix@full': 8 }, steps: [FULL] },
@@ -93,10 +91,10 @@ export const CASES: readonly Case[] = [
 		title: 'Cached reads, cold reads and large values, one member',
 		warmUp: null,
 		steps: [
-			{ name: 'get', title: '100 readers, 1,000 cached keys', load: 'get@100', warmup: 1.5, seconds: 3 },
-			{ name: 'cold-get', title: '100 readers, cold keys that are read once', load: 'cold-get@100', warmup: 0.1, seconds: 1 },
-			{ name: 'large-put', title: '4 writers, 256 KiB values', load: 'large-put@4', warmup: 0.5, seconds: 3 },
-			{ name: 'large-get', title: '4 readers, 256 KiB values, 100 MiB data set', load: 'large-get@4', warmup: 0.2, seconds: 3 },
+			{ name: 'get', load: 'get@100', warmup: 1.5, seconds: 3 },
+			{ name: 'cold-get', load: 'cold-get@100', warmup: 0.1, seconds: 1 },
+			{ name: 'large-put', load: 'large-put@4', warmup: 0.5, seconds: 3 },
+			{ name: 'large-get', load: 'large-get@4', warmup: 0.2, seconds: 3 },
 		],
 	},
 	{
@@ -105,11 +103,11 @@ export const CASES: readonly Case[] = [
 		title: 'Failover with the default election timeout, three members',
 		members: 3,
 		warmUp: null,
-		steps: [{ name: 'kill', title: 'SIGKILL of the leader', load: 'put@200/s', warmup: 0.3, seconds: 3, during: 'kill-leader' }],
+		steps: [{ name: 'kill', load: 'put@200/s', warmup: 0.3, seconds: 3, during: 'kill-leader' }],
 	},
 ];
 
-/** The figures of a step that are published, and compared with the baseline. */
+/** The figures of a step that are compared with the baseline. */
 export function figuresOf({ load, during }: Step): readonly Figure[] {
 	if (during !== undefined) {
 		return [during === 'kill-leader' ? 'longestGap' : 'ready'];
@@ -126,7 +124,7 @@ export function figuresOf({ load, during }: Step): readonly Figure[] {
 
 function afterRestart(load: string): readonly Step[] {
 	return [
-		{ name: 'first', title: 'the first ten seconds', load, warmup: 0, seconds: 10, before: 'restart' },
-		{ name: 'later', title: 'after the first ten seconds', load, warmup: 0, seconds: 5 },
+		{ name: 'first', load, warmup: 0, seconds: 10, before: 'restart' },
+		{ name: 'later', load, warmup: 0, seconds: 5 },
 	];
 }

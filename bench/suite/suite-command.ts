@@ -1,4 +1,4 @@
-/** `npm run bench -- suite`: measures every figure of docs/reference/performance.md, and fails on a regression against the last release. */
+/** `npm run bench -- suite`: compares this build with etcd, and fails on a regression against the last release. */
 
 import { execFileSync } from 'node:child_process';
 import { resolve } from 'node:path';
