@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type ClusterPorts, examineCluster } from '../../../../src/admin/doctor/cluster/examine.ts';
+import { judgeAlerts } from '../../../../src/admin/doctor/cluster/reachability.ts';
 import { exitCodeOf } from '../../../../src/admin/doctor/finding.ts';
 import type { ClusterEvent, MemberRow } from '../../../../src/protocol/interfaces/dashboard-state.ts';
 import { findAlerts } from '../../../../src/server/dashboard/alerts.ts';
@@ -112,6 +113,17 @@ test('doctor: reachability: a short wait for a CPU is not blamed for a blocked p
 		findings.map(({ name }) => name),
 		['peerUnreachable'],
 	);
+});
+
+test('doctor: reachability: a lossy link is also reported as slow only if its usual RTT is high', () => {
+	const namesFor = (p50, isLossy) => {
+		const { members } = viewOf('m2', { queried: 'm2', isCut: () => false });
+		Object.assign(members[1].state.links[0], { p50, tcp: { isLossy, lossShare: 0.03 } });
+		const causes = [{ member: 'm1', cause: 'network', milliseconds: 29 }];
+		const state = { members, causes, alerts: findAlerts({ members, causes, floods: [], now: 0 }) };
+		return judgeAlerts({ state, responding: new Set(NAMES), own: [] }).map(({ name }) => name);
+	};
+	assert.deepEqual([namesFor(2, true), namesFor(28, true), namesFor(2, false)], [['packetLoss'], ['packetLoss', 'slowNetwork'], ['slowNetwork']]);
 });
 
 test('doctor: stores: a failed comparison is reported as unchecked, with a nonzero exit code', async () => {
