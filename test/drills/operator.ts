@@ -76,7 +76,13 @@ export class Operator {
 		} catch {
 			await this.#drill.faults.endAll();
 			const calmSince = performance.now();
-			return eventually(() => this.#maybeWidenLinks(calmSince).then(attempt), { what, withinMs: WITHIN_MS, everyMs: POLL_MS });
+			const attemptWithoutFaults = async () => {
+				// An attempt can start a member, during which another accident can happen.
+				await this.#drill.faults.endAll();
+				await this.#maybeWidenLinks(calmSince);
+				return attempt();
+			};
+			return eventually(attemptWithoutFaults, { what, withinMs: WITHIN_MS, everyMs: POLL_MS });
 		}
 	}
 
