@@ -12,7 +12,7 @@ import { run } from '../processes/run.ts';
 import type { Cluster, ClusterOptions } from './cluster.ts';
 import { type Command, type Member, quorateCommand } from './member.ts';
 
-export type Release = '9ac9c4e' | '97e76144' | 'c930bd53' | '2b6cf482' | '01220145' | '6b736ae3' | '052b9a85' | 'current';
+export type Release = '9ac9c4e' | '97e76144' | 'c930bd53' | '2b6cf482' | '01220145' | '6b736ae3' | '052b9a85' | '54ff9dc3' | 'current';
 
 export const LAST_RELEASE = '052b9a85' satisfies Release;
 
@@ -32,6 +32,7 @@ const BUILD_STEPS = {
 	'01220145': BUILD_WITH_ADDON,
 	'6b736ae3': BUILD_WITH_ADDON,
 	'052b9a85': BUILD_WITH_ADDON,
+	'54ff9dc3': BUILD_WITH_ADDON,
 } as const;
 
 /** Returns the command that runs a member of the release. */
