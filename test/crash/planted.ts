@@ -33,6 +33,8 @@ const BUGS = {
 	early_reuse: { file: WAL, edits: [{ find: 'this.#migrateSlice(MIGRATED_WHEN_BLOCKED);', replace: 'ring.release();' }] },
 	/** The last record found at startup is not rewritten and fsynced. */
 	no_tail_resync: { file: WAL, edits: [{ find: 'this.#resyncTail(found.tail);', replace: '' }] },
+	/** The first write after a restart does not read the earlier records of its block, and overwrites them. */
+	no_block_read: { file: 'src/storage/wal/segments/block-writer.ts', edits: [{ find: 'precedingBytes > 0 && !isBuffered', replace: 'false' }] },
 	/** A checkpoint's commit is not pinned, so LMDB may reuse its pages. */
 	no_pin: {
 		file: GENERATION,

@@ -42,7 +42,7 @@ it('WAL: crash images: a bit flipped after a clean shutdown is either rejected o
 	assert.ok(flips.refused > 5 && flips.harmless > 5, JSON.stringify(flips));
 });
 
-const CONTROLS = ['no_record_fsync', 'early_reuse', 'no_tail_resync'] as const;
+const CONTROLS = ['no_record_fsync', 'early_reuse', 'no_tail_resync', 'no_block_read'] as const;
 
 for (const control of isFullForm ? CONTROLS : CONTROLS.slice(0, 1)) {
 	it(`WAL: crash images: control ${control}: breaking that rule is detected`, async () => {

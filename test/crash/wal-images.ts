@@ -15,6 +15,8 @@ import { SeededRandom } from '../../src/base/random.ts';
 import { EngineLogStore } from '../../src/storage/wal/engine-log-store.ts';
 import { LOG_TREE_NAMES } from '../../src/storage/wal/layout.ts';
 import type { LogBatch, LogStore } from '../../src/storage/wal/log-store.ts';
+import { BlockWriter } from '../../src/storage/wal/segments/block-writer.ts';
+import type { SegmentFiles } from '../../src/storage/wal/segments/segment-files.ts';
 import { WalLogStore } from '../../src/storage/wal/segments/wal-log-store.ts';
 import { batch, texts } from '../support/storage/log-fixtures.ts';
 import { SMALL_WAL } from '../support/storage/log-media.ts';
@@ -22,6 +24,8 @@ import { MemoryEngine } from '../support/storage/memory-engine.ts';
 import { WalDisk } from '../support/storage/wal-disk.ts';
 
 const FLIPS = 6;
+/** Blocks of one or several sectors. The largest is longer than a segment. */
+const BLOCK_BYTES = [512, 1_024, 4_096];
 
 /** Thrown to simulate that the machine stops. It is not an error of the log. */
 class PowerCut extends Error {}
@@ -104,7 +108,8 @@ class Machine {
 		this.#changesLeft = random.below(8) === 0 ? random.below(4) : random.below(150);
 		try {
 			const options = { ...SMALL_WAL, fullSegmentsLeft: random.below(3) };
-			const log = new WalLogStore(options, { files: disk, engineLog: new EngineLogStore(engine, crc32), checksum: crc32 });
+			const files = inWholeBlocks(disk, must(BLOCK_BYTES[random.below(BLOCK_BYTES.length)], 'a block size'));
+			const log = new WalLogStore(options, { files, engineLog: new EngineLogStore(engine, crc32), checksum: crc32 });
 			this.#check(log);
 			this.#wasFsyncing = false;
 			this.#work(log, disk);
@@ -257,6 +262,21 @@ class Machine {
 			return batch({ first, terms: new Array(count).fill(term), label, term, vote, commit, ...(back > 0 ? { truncateFrom: first } : {}), ...mark });
 		});
 	}
+}
+
+/** Extends the writes to whole blocks, as WalFiles does. A power failure can then also tear the rewritten bytes and the padding. */
+function inWholeBlocks(disk: WalDisk, blockBytes: number): SegmentFiles {
+	const writer = new BlockWriter(blockBytes, disk);
+	return {
+		list: () => disk.list(),
+		prepare: (bytes) => disk.prepare(bytes),
+		fill: (bytesMax) => disk.fill(bytesMax),
+		write: (id, at, bytes) => writer.write({ id, bytes: disk.segment(id).bytes.length }, at, bytes),
+		fsync: (id) => disk.fsync(id),
+		fsyncInBackground: (id, done) => disk.fsyncInBackground(id, done),
+		read: (id, at, into) => disk.read(id, at, into),
+		close: () => disk.close(),
+	};
 }
 
 /** An engine whose writes count as disk changes, so that a power failure can occur before each. Every write is durable. */

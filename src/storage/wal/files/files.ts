@@ -6,6 +6,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { assert, must } from '../../../base/assert.ts';
+import { orNull } from '../../../base/reason.ts';
 import type { Executor } from '../../../protocol/interfaces/executor.ts';
 import { asFatalFault, ensureDirectory, fsyncDirectory } from '../../fs/durable-files.ts';
 import { fdatasyncCall, fdatasyncNow } from '../../fs/fsync.ts';
@@ -13,6 +14,7 @@ import { freeBytesAt } from '../../fs/full-disk.ts';
 import { heldPath } from '../../fs/held-directories.ts';
 import { inheritOwner } from '../../fs/owner.ts';
 import { damaged } from '../damage.ts';
+import { BlockWriter } from '../segments/block-writer.ts';
 import type { Segment, SegmentFiles } from '../segments/segment-files.ts';
 import { WalMeter } from './metrics.ts';
 
@@ -21,6 +23,9 @@ const TEMPORARY = /^segment-\d+-\d+\.tmp$/;
 const ZEROS_BYTES = 256 * 2 ** 10;
 /** Limit on Preparation.backlog. Writing this many zeros takes a few milliseconds. */
 const BACKLOG_BYTES_MAX = 4 * 2 ** 20;
+/** The sizes of the blocks in which records are written. See blockBytesOf(). */
+const USUAL_BLOCK_BYTES = 4 * 2 ** 10;
+const LARGE_BLOCK_BYTES = [8, 16, 32, 64].map((kibibytes) => kibibytes * 2 ** 10);
 
 /** The system calls that the WAL uses. Tests replace them to inject faults. */
 export type WalSyscalls = Pick<typeof fs, 'writeSync' | 'fdatasyncSync' | 'readSync'> & {
@@ -42,6 +47,14 @@ export function segmentOf(name: string): Segment | null {
 	return match === null ? null : { id: Number(match[1]), bytes: Number(match[2]) };
 }
 
+/**
+ * Returns the unit of writes for a file system that reports this block size. ext4 and XFS track each block of a larger page or folio separately, so
+ * the page size does not matter. NFS, CephFS and ZFS report up to several megabytes, which would be too much to write for every record.
+ */
+function blockBytesOf(reportedBytes: number): number {
+	return LARGE_BLOCK_BYTES.includes(reportedBytes) ? reportedBytes : USUAL_BLOCK_BYTES;
+}
+
 interface Preparation {
 	readonly segment: Segment;
 	readonly descriptor: number;
@@ -58,6 +71,7 @@ export class WalFiles implements SegmentFiles {
 	readonly #executor: Executor | null;
 	readonly #system: WalSyscalls;
 	readonly #meter: WalMeter;
+	readonly #blockWriter: BlockWriter;
 	readonly #segments = new Map<number, Segment>();
 	readonly #descriptors = new Map<number, number>();
 	readonly #zeros = new Uint8Array(ZEROS_BYTES);
@@ -87,6 +101,11 @@ export class WalFiles implements SegmentFiles {
 					this.#openSegment(segment);
 				}
 			}
+		});
+		const reportedBytes = orNull(() => fs.statfsSync(heldPath(directory)).bsize);
+		this.#blockWriter = new BlockWriter(blockBytesOf(reportedBytes ?? USUAL_BLOCK_BYTES), {
+			read: (id, at, into) => this.read(id, at, into),
+			write: (id, at, blocks) => this.#writeBlocks(id, at, blocks),
 		});
 	}
 
@@ -188,13 +207,17 @@ export class WalFiles implements SegmentFiles {
 		assert(!this.#isFsyncing, 'write during a background fsync');
 		this.#guard(`writing segment ${id}`, () => {
 			this.#checkRange(id, at, bytes.length);
-			const descriptor = this.#descriptorOf(id);
 			const began = performance.now();
-			for (let done = 0; done < bytes.length; ) {
-				done += this.#system.writeSync(descriptor, bytes, done, bytes.length - done, at + done);
-			}
+			this.#blockWriter.write(this.#segmentWith(id), at, bytes);
 			this.#meter.wrote(bytes.length, began);
 		});
+	}
+
+	#writeBlocks(id: number, at: number, blocks: Uint8Array): void {
+		const descriptor = this.#descriptorOf(id);
+		for (let done = 0; done < blocks.length; ) {
+			done += this.#system.writeSync(descriptor, blocks, done, blocks.length - done, at + done);
+		}
 	}
 
 	fsync(id: number): void {
@@ -275,8 +298,12 @@ export class WalFiles implements SegmentFiles {
 		return must(this.#descriptors.get(id), "the segment's descriptor");
 	}
 
+	#segmentWith(id: number): Segment {
+		return must(this.#segments.get(id), 'the segment');
+	}
+
 	#checkRange(id: number, at: number, bytes: number): void {
-		const segment = must(this.#segments.get(id), 'the segment');
+		const segment = this.#segmentWith(id);
 		assert(at >= 0 && at + bytes <= segment.bytes, () => `range [${at}, ${at + bytes}) is outside segment ${id} of ${segment.bytes} bytes`);
 	}
 

@@ -21,7 +21,7 @@ export interface SegmentFiles {
 	 * Unless `isAwaited` is set, the write may run in the background. The caller must keep calling fill() until it returns the segment.
 	 */
 	fill(bytesMax: number, isAwaited: boolean): Segment | null;
-	/** Overwrites part of a segment. The data is not durable until fsync(). */
+	/** Overwrites part of a segment, and may overwrite the bytes after that part with zeros (block-writer.ts). The data is not durable until fsync(). */
 	write(id: number, at: number, bytes: Uint8Array): void;
 	fsync(id: number): void;
 	/**

@@ -82,6 +82,43 @@ test('WAL files: written bytes are read back after reopening', () => {
 	assert.deepEqual([...bytes], [0, 1, 2, 3, 0]);
 });
 
+/** Appends two small records and a larger one, and returns the sizes of the writes. */
+function writeSizesOfAppends(): readonly number[] {
+	const sizes: number[] = [];
+	const writeSync = (descriptor: number, bytes: Uint8Array, from: number, length: number, at: number): number => {
+		sizes.push(length);
+		return fs.writeSync(descriptor, bytes, from, length, at);
+	};
+	const system = { ...fs, writeSync: writeSync as typeof fs.writeSync, fdatasyncSync: () => {} };
+	const files = new WalFiles(newDirectory(), null, system);
+	const { id } = prepared(files, 2 ** 17);
+	sizes.length = 0;
+	files.write(id, 0, new Uint8Array(100));
+	files.write(id, 128, new Uint8Array(100));
+	files.write(id, 256, new Uint8Array(5_000));
+	files.close();
+	return sizes;
+}
+
+for (const [bsize, sizes] of [
+	[512, [4_096, 4_096, 8_192]],
+	[4_096, [4_096, 4_096, 8_192]],
+	[65_536, [65_536, 65_536, 65_536]],
+	[2 ** 20, [4_096, 4_096, 8_192]],
+] as const) {
+	test(`WAL files: records are written in blocks of ${sizes[0]} bytes if the file system reports ${bsize}`, (t) => {
+		t.mock.method(fs, 'statfsSync', () => ({ bsize }));
+		assert.deepEqual(writeSizesOfAppends(), sizes);
+	});
+}
+
+test('WAL files: records are written in blocks of 4096 bytes if statfs fails', (t) => {
+	t.mock.method(fs, 'statfsSync', () => {
+		throw Object.assign(new Error('ENOSYS: injected fault'), { code: 'ENOSYS' });
+	});
+	assert.deepEqual(writeSizesOfAppends(), [4_096, 4_096, 8_192]);
+});
+
 test('WAL files: an incomplete segment is deleted on reopening, and never gets its final name', () => {
 	const directory = newDirectory();
 	const files = new WalFiles(directory);
