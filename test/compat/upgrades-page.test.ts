@@ -122,7 +122,7 @@ function stepsBackTo(release: Release, ctl: string): readonly string[] {
 		...MACHINES.map((machine) => `until ${waiting.replace('0.1:', `0.${machine}:`)} | grep -q ' 0$'; do sleep 0.3; done`),
 	];
 	const isPrerelease = release === '9ac9c4e';
-	const example = isPrerelease ? '97e76144' : '052b9a85';
+	const example = isPrerelease ? '97e76144' : '54ff9dc3';
 	const install = blockWith(PAGE, `git checkout ${example}`).replace(example, release);
 	const dump = isPrerelease ? 'keys' : 'data';
 	return [
@@ -161,7 +161,7 @@ test('compat: the upgrades page: its commands upgrade and downgrade a cluster wi
 	assert.deepEqual([hashes.length, new Set(hashes).size], [MACHINES.length, 1], transcript);
 });
 
-for (const release of ['052b9a85', '6b736ae3', '01220145', '2b6cf482', 'c930bd53', '9ac9c4e'] as const) {
+for (const release of ['54ff9dc3', '052b9a85', '6b736ae3', '01220145', '2b6cf482', 'c930bd53', '9ac9c4e'] as const) {
 	fullTest(`compat: the upgrades page: its commands return a cluster to ${release} without losing data`, async () => {
 		const { stdout, transcript } = await withFreshPorts(() => runPage(release, (ctl) => stepsBackTo(release, ctl)));
 		assert.match(stdout, /== downgraded/, transcript);

@@ -141,7 +141,13 @@ export const COMPATIBILITY: ProveGroup = {
 			shows: 'the same as mixed-2b6cf482, with release 0.7.0',
 			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts'],
 			environment: { RELEASE: '052b9a85', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
-			release: { minutes: 9.3 },
+			release: { minutes: 9.3, isOptional: true },
+		},
+		'mixed-54ff9dc3': {
+			shows: 'the same as mixed-2b6cf482, with release 0.8.0; each release opens a WAL of the other after a stop and after a kill',
+			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts', 'test/proofs/downgraded-wal.test.ts'],
+			environment: { RELEASE: '54ff9dc3', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
+			release: { minutes: 10 },
 		},
 		downgrade: {
 			shows: 'the procedures in docs/how-to/upgrades.md, with etcdctl 3.7.4 for the downgrade commands: the data is unchanged',

@@ -14,7 +14,7 @@ import { type Command, type Member, quorateCommand } from './member.ts';
 
 export type Release = '9ac9c4e' | '97e76144' | 'c930bd53' | '2b6cf482' | '01220145' | '6b736ae3' | '052b9a85' | '54ff9dc3' | 'current';
 
-export const LAST_RELEASE = '052b9a85' satisfies Release;
+export const LAST_RELEASE = '54ff9dc3' satisfies Release;
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const PACKAGES = realpathSync(join(ROOT, 'node_modules'));
