@@ -17,6 +17,7 @@ import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
 import { KeyFiles } from '../src/services/migration/key-files.ts';
 import { markAsClone, readForcedIndex } from '../src/storage/fs/clone-marker.ts';
 import { heldPath } from '../src/storage/fs/held-directories.ts';
+import { WriteCheck } from '../src/storage/wal/files/write-check.ts';
 
 /**
  * Returns null (no certificate renewal) unless the peer port verifies client certificates. Without that check, any client could request a
@@ -35,6 +36,7 @@ function renewalsOf({ pkiDir, peerTls }: Config): Renew | null {
 
 export const open: OpenActor<'peer'> = async ({ config, self, facts, outbox, executor }) => {
 	const logger = openJsonLogger(config.logLevel, 'peer', config.logging);
+	const writeCheck = new WriteCheck(config.dataDir);
 	const network = await openPeerNetwork({
 		listenUrls: config.listenPeerUrls,
 		access: { ...config.access, ownHosts: [...config.access.ownHosts, ...hostsOf(config.initialAdvertisePeerUrls)] },
@@ -60,6 +62,7 @@ export const open: OpenActor<'peer'> = async ({ config, self, facts, outbox, exe
 				throw markAsClone(config.dataDir, witness);
 			}
 		},
+		checkStorage: () => writeCheck.run(),
 		renew: renewalsOf(config),
 		migrationKey: (id) => new KeyFiles(config.dataDir).read(id),
 		logger,

@@ -19,8 +19,7 @@ import { processClock } from '../src/runtime/process-clock.ts';
 import { memoryBytes } from '../src/runtime/process-limits.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
 import { FreezeProbe } from '../src/storage/fs/freeze-probe.ts';
-import { heldPath } from '../src/storage/fs/held-directories.ts';
-import { separateWalOf, WAL_OWNER } from '../src/storage/wal/files/location.ts';
+import { fileOnEachVolume } from '../src/storage/wal/files/write-check.ts';
 
 /** A new commit index is normally sent with the next append. If none follows within this time, it is sent alone, so that followers can apply. */
 const COMMIT_NOTIFY_MILLISECONDS = 2;
@@ -87,17 +86,21 @@ export const open: OpenActor<'raft'> = async ({ config, self, outbox, executor, 
 
 /** Probes the file system of the store, and then that of a separate WAL. */
 function openFreezeProbe(dataDirectory: string): Pick<FreezeProbe, 'probe' | 'close'> {
-	const store = new FreezeProbe(heldPath(dataDirectory, 'store', 'CURRENT'));
-	const folder = separateWalOf(dataDirectory);
-	if (folder === null) {
-		return store;
-	}
-	const wal = new FreezeProbe(heldPath(folder.path, WAL_OWNER.name));
+	const probes = fileOnEachVolume(dataDirectory).map((file) => new FreezeProbe(file));
+	const probeFrom = (at: number, done: () => void): void => {
+		const next = probes[at];
+		if (next === undefined) {
+			done();
+		} else {
+			next.probe(() => probeFrom(at + 1, done));
+		}
+	};
 	return {
-		probe: (done) => store.probe(() => wal.probe(done)),
+		probe: (done) => probeFrom(0, done),
 		close: () => {
-			store.close();
-			wal.close();
+			for (const probe of probes) {
+				probe.close();
+			}
 		},
 	};
 }

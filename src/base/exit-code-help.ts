@@ -25,8 +25,8 @@ export const EXIT_CODE_HELP: Readonly<Record<FatalReason, ExitCodeHelp>> = {
 		remedy: 'Stop the process that the log line names, or choose another `--data-dir`.',
 	},
 	data_dir_foreign: {
-		meaning: 'The data directory or the WAL directory belongs to another member or cluster',
-		remedy: 'Check `--name`, `--data-dir` and `--wal-dir`.',
+		meaning: 'The data directory or the WAL directory belongs to another member or cluster, or most members were restored from another backup',
+		remedy: 'Check `--name`, `--data-dir` and `--wal-dir`. After a restore, follow the message.',
 	},
 	data_dir_unusable: {
 		meaning: 'The data directory or the WAL directory cannot be read or written, or has an unknown format',

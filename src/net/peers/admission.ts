@@ -6,16 +6,19 @@
  *
  * 1. While there is an incumbent, no stream to or from another process is admitted, not even at the member's listed URL. The incumbent may have
  *    acknowledged writes that the other lacks, as when the old machine of a moved member boots again. The other process becomes a *suspect*.
- * 2. If the incumbent responds to a probe that was sent after the suspect appeared, the suspect is a clone, and is never admitted. If the link goes
- *    down first, the suspicion is dropped.
+ * 2. If the incumbent responds to a storage probe (probes.ts) that was sent after the suspect appeared, the suspect is a clone, and is never admitted.
+ *    If the link goes down first, the suspicion is dropped.
  * 3. The refusal of a clone names its process ID. The process that receives its own ID marks its data directory and exits, and no process starts on
- *    a marked directory (storage/fs/clone-marker.ts). The decision thus outlasts restarts of the clone and of its peers.
+ *    a marked directory (storage/fs/clone-marker.ts). The decision thus outlasts restarts of the clone and of its peers. A process ignores the
+ *    refusal while it has an incumbent for that peer, because the refusal then comes from a copy of the peer.
  *
- * A member that has restarted or moved is never marked. A marked process ran before the probe was sent, and again when the refusal arrived. The
- * incumbent responded in between, so both ran at the same time, which the lock of one data directory rules out. This argument needs no clock, so
- * pauses and delays cannot break it. A delayed request can make a process that has already ended look like a clone, but its successor has another ID.
+ * A member's only data directory is never marked. A marked process ran before the probe was sent, and again when the refusal arrived. In between, the
+ * incumbent made a durable write, so both had a working directory at the same time, which the lock of one directory rules out. A process that has
+ * lost its volume to another machine still holds its lock, but cannot write. Its successor remains a suspect until that process has ended. This
+ * argument needs no clock, so pauses and delays cannot break it. A delayed request can make a process that has already ended look like a clone, but
+ * its successor has another ID. Releases before 0.9.0 have no storage probes. If the incumbent or its peer runs one, any probe counts.
  *
- * A copy that a peer first meets while it has no incumbent cannot be told from a member that has moved, and becomes the incumbent. Neither can a copy
+ * A copy that is not convicted while its peer has an incumbent cannot be told from a member that has moved, and becomes the incumbent. Neither can a copy
  * of a running process's memory, which has the same ID.
  */
 

@@ -34,7 +34,9 @@ export interface PeerRefusal {
 	readonly status: number | null;
 	readonly reason: string;
 }
-export type UpgradeResult = { readonly ok: true; readonly socket: Duplex; readonly headers: Readonly<Record<string, unknown>> } | PeerRefusal;
+/** `headers` are those of the response. */
+export type UpgradeRefusal = PeerRefusal & { readonly headers?: Readonly<Record<string, unknown>> };
+export type UpgradeResult = { readonly ok: true; readonly socket: Duplex; readonly headers: Readonly<Record<string, unknown>> } | UpgradeRefusal;
 
 interface Endpoint {
 	readonly origin: string;
@@ -45,7 +47,8 @@ interface Endpoint {
 
 /** From this status on, a proxy reports that it cannot reach the member. */
 const BAD_GATEWAY = 502;
-const REASON_CHARACTERS_MAX = 200;
+/** Long enough for a refusal that names two restored states. */
+const REASON_CHARACTERS_MAX = 600;
 const RESPONSE_BYTES_MAX = 256 * 1024;
 /** ConnectionPool's limits on the number of peers and on the connections per peer. */
 const POOLED_ORIGINS_MAX = 16;
@@ -77,6 +80,7 @@ export function dialUpgrade(request: PeerRequest, protocol: string, done: (resul
 		});
 	};
 	let status: number | null = null;
+	let responseHeaders: Readonly<Record<string, unknown>> = {};
 	let response = '';
 	let isUpgradeRefused = false;
 	const explain = (): string =>
@@ -97,6 +101,7 @@ export function dialUpgrade(request: PeerRequest, protocol: string, done: (resul
 		},
 		onResponseStart(_controller, code, headers) {
 			status = code;
+			responseHeaders = headers;
 			// A member sets this header whenever it refuses an upgrade. If a proxy has removed the upgrade, the member responds with a plain 404.
 			isUpgradeRefused = headers['x-server-version'] === undefined && code < BAD_GATEWAY;
 		},
@@ -104,7 +109,7 @@ export function dialUpgrade(request: PeerRequest, protocol: string, done: (resul
 			response = (response + chunk.toString('latin1')).slice(0, REASON_CHARACTERS_MAX);
 		},
 		onResponseEnd() {
-			finish({ ok: false, status, reason: explain() });
+			finish({ ok: false, status, reason: explain(), headers: responseHeaders });
 		},
 		onResponseError(_controller, error) {
 			finish({ ok: false, status, reason: status === null ? describe(error) : explain() });

@@ -1,19 +1,20 @@
 /**
- * An incoming peer connection that has passed verification. The member reads frames from it, and writes only responses to probes (empty frames that
- * check liveness). Memory use is bounded by the frame size limit. An invalid frame closes the connection.
+ * An incoming peer connection that has passed verification. The member reads frames from it, and writes only responses to probes (probes.ts).
+ * Memory use is bounded by the frame size limit. An invalid frame closes the connection.
  */
 import type { Duplex } from 'node:stream';
-import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { crc32 } from '../../base/crc32.ts';
-import { encodePeerFrame, PeerFrameReader } from '../../protocol/peer-frame.ts';
+import { PeerFrameReader } from '../../protocol/peer-frame.ts';
+import { isStorageProbe, PROBE_RESPONSE, STORAGE_PROBE_RESPONSE } from './probes.ts';
 
-const PROBE_RESPONSE = encodePeerFrame(EMPTY_BYTES, crc32);
 /** One check without a probe is normal, because the timers of the two members drift. */
 const CHECKS_UNTIL_PROBE_IS_LATE = 2;
 
 export interface PeerInboundEvents {
 	/** Receives the bodies of complete frames in order, without probes. */
 	frames(bodies: readonly Uint8Array[]): void;
+	/** Called for each storage probe. Resolves to true once a write that began after the call is durable. */
+	checkStorage(): Promise<boolean>;
 	/** Called once. `fault` is null after a normal close. */
 	closed(fault: string | null): void;
 }
@@ -53,7 +54,7 @@ export class PeerInbound {
 	 */
 	maybeReportProgress(): void {
 		if (this.#silentChecks === 0 && this.#checksWithoutProbe >= CHECKS_UNTIL_PROBE_IS_LATE) {
-			this.#respond();
+			this.#respond(PROBE_RESPONSE);
 		}
 		this.#checksWithoutProbe += 1;
 	}
@@ -72,20 +73,29 @@ export class PeerInbound {
 			this.#close(result.fault);
 			return;
 		}
-		const bodies = result.bodies.filter((body) => body.length > 0);
+		const bodies = result.bodies.filter((body) => body.length > 0 && !isStorageProbe(body));
 		if (bodies.length < result.bodies.length) {
-			this.#checksWithoutProbe = 0;
-			this.#respond();
+			this.#respondToProbes(result.bodies);
 		}
 		if (bodies.length > 0) {
 			this.#events.frames(bodies);
 		}
 	}
 
+	#respondToProbes(bodies: readonly Uint8Array[]): void {
+		if (bodies.some((body) => body.length === 0)) {
+			this.#checksWithoutProbe = 0;
+			this.#respond(PROBE_RESPONSE);
+		}
+		if (bodies.some(isStorageProbe)) {
+			void this.#events.checkStorage().then((isDurable) => isDurable && this.#respond(STORAGE_PROBE_RESPONSE));
+		}
+	}
+
 	/** Responds only if the write buffer is empty, so that unread responses cannot pile up. */
-	#respond(): void {
+	#respond(response: Uint8Array): void {
 		if (this.#socket.writableLength === 0) {
-			this.#socket.write(PROBE_RESPONSE);
+			this.#socket.write(response);
 		}
 	}
 

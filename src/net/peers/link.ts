@@ -11,7 +11,7 @@
  */
 import type { Duplex } from 'node:stream';
 import { assert } from '../../base/assert.ts';
-import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { copyBytes } from '../../base/bytes.ts';
 import { crc32 } from '../../base/crc32.ts';
 import { backoffMs } from '../../base/duration.ts';
 import { PEER_QUEUE_BYTES_MAX } from '../../base/limits.ts';
@@ -19,8 +19,9 @@ import type { Random } from '../../base/random.ts';
 import { isExpiring, isWitnessMessage } from '../../protocol/peer-codec.ts';
 import { encodePeerFrame, PEER_FRAME_HEADER_BYTES, writeFrameHeader } from '../../protocol/peer-frame.ts';
 import type { PeerFeatures } from '../../raft/input.ts';
-import { cloneRefusalFor, needsReverse, type ProcessId } from './admission.ts';
-import { dialUpgrade, type PeerRefusal, type PeerRequest, type UpgradeResult } from './http-client.ts';
+import { needsReverse, type ProcessId } from './admission.ts';
+import { dialUpgrade, type PeerRefusal, type PeerRequest, type UpgradeRefusal, type UpgradeResult } from './http-client.ts';
+import { PROBE, ProbeResponseReader, STORAGE_PROBE } from './probes.ts';
 import { NO_DEADLINE, PeerQueue } from './queue.ts';
 import type { PeerTiming } from './timing.ts';
 
@@ -33,10 +34,14 @@ export const PROMISES_HEADER = 'x-quorate-promises';
 export const WITNESSES_HEADER = 'x-quorate-witnesses';
 /** A member that sets this header also responds while a probe waits behind bulk data (inbound.ts). The value is how often, in milliseconds. */
 export const PROGRESS_HEADER = 'x-quorate-progress';
+/** A member that sets this header responds to storage probes (probes.ts). */
+export const STORAGE_PROBES_HEADER = 'x-quorate-storage-probes';
 /** A random ID of the process, which distinguishes a member from its clone. Releases that send it also support reverse connections. */
 export const PROCESS_HEADER = 'x-quorate-process';
 /** The sender's --initial-advertise-peer-urls. They are only reported, and never dialed. */
 export const ADVERTISED_HEADER = 'x-quorate-advertised';
+/** The body of the response with status 410. A proxy can send that status too, so the text is a part of the protocol. */
+export const REMOVED_REFUSAL = 'the member has been permanently removed from the cluster';
 
 type Headers = Readonly<Record<string, unknown>>;
 
@@ -47,7 +52,6 @@ export interface LinkConnection {
 	readonly headers: Headers;
 }
 
-const GONE = 410;
 /** Limits the size of one write, so that the frames after it stay in the queue, where they can still be replaced. */
 const WRITE_BYTES_MAX = 4 * 2 ** 20;
 /** Bodies up to this size are copied into one buffer with their frame header. Larger bodies are written without a copy. */
@@ -57,7 +61,6 @@ const LARGE_PROPOSAL_BYTES = 64 * 2 ** 10;
 /** An earlier release responds only when a probe arrives, which can be behind both a write and the kernel's send buffer. */
 const TIMEOUT_FACTOR_WITHOUT_REPORTS = 2;
 const TIMEOUT_FACTOR_MAX = 32;
-const PROBE = encodePeerFrame(EMPTY_BYTES, crc32);
 
 export interface PeerLinkOptions {
 	readonly timing: PeerTiming;
@@ -72,15 +75,13 @@ export interface PeerLinkOptions {
 
 export interface PeerLinkEvents {
 	up(features: PeerFeatures): void;
+	/** These two count the probes that can convict a clone (admission.ts): storage probes, or all probes if the member's release has none. */
 	probeSent(): void;
-	/** Called for all responses to probes, including those that measure no RTT. */
 	responsesReceived(count: number): void;
 	/** Called with the RTT when a probe is answered. */
 	probeAnswered(milliseconds: number): void;
-	/** Called when a dial gets status 410, which means that this member has been removed from the cluster. */
-	removed(): void;
-	/** Called when a dial is refused because this process is a clone (admission.ts). */
-	cloned(): void;
+	/** Called when a dial gets an HTTP response other than the upgrade, while the link is down. */
+	refused(refusal: UpgradeRefusal): void;
 	/** Called when the connection is lost (`wasUp` is true) or a dial fails (`wasUp` is false). */
 	down(wasUp: boolean, reason: string): void;
 	/** Called after `down` if no dial has had an HTTP response since the connection was lost, including one that began after the grace period. */
@@ -104,6 +105,7 @@ type LinkState =
 			silentChecks: number;
 			/** True if the next write must start with a probe. */
 			isProbeDue: boolean;
+			isStorageProbeDue: boolean;
 			/** When the oldest unanswered probe was written. */
 			probedAt: number | null;
 	  }
@@ -190,18 +192,25 @@ export class PeerLink {
 	/** Writes a due probe and the queued frames, unless a write is in flight. */
 	flush(): void {
 		const state = this.#state;
-		if (state.kind !== 'up' || state.isWriting || (this.#queue.length === 0 && !state.isProbeDue)) {
+		if (state.kind !== 'up' || state.isWriting || (this.#queue.length === 0 && !state.isProbeDue && !state.isStorageProbeDue)) {
 			return;
 		}
 		const now = performance.now();
-		const parts = this.#queue.take({ bytesMax: WRITE_BYTES_MAX, now });
-		if (state.isProbeDue) {
-			state.isProbeDue = false;
-			state.probedAt ??= now;
-			this.#events.probeSent();
-			this.#write(state, [PROBE, ...parts]);
-		} else if (parts.length > 0) {
+		const queued = this.#queue.take({ bytesMax: WRITE_BYTES_MAX, now });
+		const parts = state.isProbeDue || state.isStorageProbeDue ? [...this.#takeProbes(state, now), ...queued] : queued;
+		if (parts.length > 0) {
 			this.#write(state, parts);
+		}
+	}
+
+	/** Sends a probe whose response can convict a clone. */
+	probeStorage(): void {
+		const state = this.#state;
+		if (state.kind === 'up' && takesStorageProbes(state.connection)) {
+			state.isStorageProbeDue = true;
+			this.flush();
+		} else {
+			this.probe();
 		}
 	}
 
@@ -275,6 +284,19 @@ export class PeerLink {
 		return Math.max(silentChecksMax, isAwaited ? Math.ceil(requestMilliseconds / checkMilliseconds) : 0);
 	}
 
+	#takeProbes(state: LinkState & { kind: 'up' }, now: number): readonly Uint8Array[] {
+		const { isProbeDue, isStorageProbeDue } = state;
+		state.isProbeDue = false;
+		state.isStorageProbeDue = false;
+		if (isProbeDue) {
+			state.probedAt ??= now;
+		}
+		if (takesStorageProbes(state.connection) ? isStorageProbeDue : isProbeDue) {
+			this.#events.probeSent();
+		}
+		return [...(isProbeDue ? [PROBE] : []), ...(isStorageProbeDue ? [STORAGE_PROBE] : [])];
+	}
+
 	#stopDialing(): void {
 		const state = this.#state;
 		if (state.kind === 'waiting') {
@@ -319,9 +341,6 @@ export class PeerLink {
 		this.#attempt += 1;
 		return dialUpgrade(request, PEER_PROTOCOL, (result) => {
 			if (!result.ok) {
-				if (result.reason === cloneRefusalFor(processIdOf(request.headers))) {
-					this.#events.cloned();
-				}
 				done(result, request.url);
 				return;
 			}
@@ -343,8 +362,8 @@ export class PeerLink {
 		if (!result.ok) {
 			this.#dialError = isInGrace ? this.#dialError : describeRefusal(result);
 			this.#backOff();
-			if (result.status === GONE) {
-				this.#events.removed();
+			if (hasResponse) {
+				this.#events.refused(result);
 			}
 			this.#events.down(false, describeRefusal(result));
 			if (isUnreachable) {
@@ -367,12 +386,13 @@ export class PeerLink {
 			stuckChecks: 0,
 			silentChecks: 0,
 			isProbeDue: false,
+			isStorageProbeDue: false,
 			probedAt: null as number | null,
 		};
 		this.#state = state;
 		this.#failures = 0;
 		// The only incoming data on this connection is probe responses.
-		let partialBytes = 0;
+		const responses = new ProbeResponseReader();
 		socket.on('data', (chunk: Uint8Array) => {
 			if (this.#state !== state) {
 				return;
@@ -380,13 +400,15 @@ export class PeerLink {
 			this.#factorWithoutReports = TIMEOUT_FACTOR_WITHOUT_REPORTS;
 			state.silentChecks = 0;
 			state.stuckChecks = 0;
-			if (state.probedAt !== null) {
+			const { probes, storageProbes } = responses.push(chunk);
+			if (probes > 0 && state.probedAt !== null) {
 				this.#events.probeAnswered(performance.now() - state.probedAt);
 				state.probedAt = null;
 			}
-			const bytes = partialBytes + chunk.length;
-			partialBytes = bytes % PROBE.length;
-			this.#events.responsesReceived(Math.floor(bytes / PROBE.length));
+			const count = takesStorageProbes(connection) ? storageProbes : probes;
+			if (count > 0) {
+				this.#events.responsesReceived(count);
+			}
 		});
 		socket.on('end', () => this.#lose(socket, 'connection closed by the peer'));
 		socket.on('close', () => this.#lose(socket, 'connection lost'));
@@ -446,6 +468,10 @@ export class PeerLink {
 export function processIdOf(headers: Headers | undefined): ProcessId {
 	const id = headers?.[PROCESS_HEADER];
 	return typeof id === 'string' ? id : null;
+}
+
+function takesStorageProbes({ headers }: LinkConnection): boolean {
+	return headers[STORAGE_PROBES_HEADER] !== undefined;
 }
 
 function describeRefusal({ status, reason }: PeerRefusal): string {

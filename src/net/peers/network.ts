@@ -23,7 +23,16 @@ import type { Refused } from '../tls/refusal-log.ts';
 import type { ProcessId } from './admission.ts';
 import type { PeerRequest } from './http-client.ts';
 import { PeerInbound } from './inbound.ts';
-import { ADVERTISED_HEADER, PROCESS_HEADER, PROGRESS_HEADER, PROMISES_HEADER, processIdOf, REPORTS_HEADER, WITNESSES_HEADER } from './link.ts';
+import {
+	ADVERTISED_HEADER,
+	PROCESS_HEADER,
+	PROGRESS_HEADER,
+	PROMISES_HEADER,
+	processIdOf,
+	REPORTS_HEADER,
+	STORAGE_PROBES_HEADER,
+	WITNESSES_HEADER,
+} from './link.ts';
 import { listenPeers, type PeerListenOptions } from './listen.ts';
 import { AppendMeter } from './meters.ts';
 import { OutgoingPeer } from './outgoing.ts';
@@ -33,9 +42,10 @@ import { mayReceiveInReverse, maySendInReverse } from './reverse/trust.ts';
 import { PeerRoster, type RosterOptions } from './roster.ts';
 import { COMPACTION_HASH, callPeer, HASH } from './rpcs.ts';
 import { recentRttMetrics } from './rtt-stats.ts';
-import { type PeerServerPorts, SNAPSHOT_PATH, type StreamRequest, servePeers } from './server.ts';
+import { type PeerServerPorts, refuse, SNAPSHOT_PATH, type StreamRequest, servePeers } from './server.ts';
 import { SnapshotReceiver } from './snapshots/receiver.ts';
 import { OutgoingTransfer } from './snapshots/sender.ts';
+import { StrangerVerdict } from './strangers.ts';
 import { tcpMetrics } from './tcp-stats.ts';
 import { PeerTraffic, type Traffic } from './traffic.ts';
 
@@ -48,6 +58,8 @@ export interface PeerNetworkOptions extends PeerListenOptions, RosterOptions {
 	readonly executor: Executor;
 	/** Runs on the executor when the member with the ID `witness` reports that this process is a clone (admission.ts). */
 	readonly cloned: (witness: string) => void;
+	/** Resolves to true once a write to this member's storage, which began after the call, is durable. */
+	readonly checkStorage: () => Promise<boolean>;
 	/** Renews the certificates of other members. If absent, this member does not offer renewal. */
 	readonly renew?: Renew | null;
 	/** Returns the key for the credentials of a migration, or null. */
@@ -96,7 +108,10 @@ export async function openPeerNetwork(options: PeerNetworkOptions): Promise<Peer
 			streamHeaders: links.streamHeaders,
 			conflictOf: (request) => links.conflictOf(request),
 			stream: (request, head) => links.accept(request, head),
-			snapshot: (from, request, response) => void receiver.receive(from, request, response),
+			snapshot: (from, request, response) =>
+				links.admits(from, processIdOf(request.headers))
+					? void receiver.receive(from, request, response)
+					: refuse(request, response, 409, 'another process is connected as this member'),
 			dispatch: (work) => options.executor.run(() => work(links.events)),
 		};
 		const listener = await listenPeers({ ...options, refused: (refused) => links.noteRefusal(refused) }, servePeers(ports));
@@ -144,6 +159,7 @@ class UndiciPeerLinks implements PeerLinks {
 	/** The transfer whose file is still being written. The store writes one file at a time. */
 	#prefix: OutgoingTransfer | null = null;
 	readonly #checks: NodeJS.Timeout;
+	readonly #strangerVerdict: StrangerVerdict;
 	/** The last TLS rejection on the peer port. `at` is from performance.now(). */
 	#refusal: { readonly text: string; readonly at: number } | null = null;
 	/** Frames that have been received but not yet delivered to the subscriber. */
@@ -166,6 +182,7 @@ class UndiciPeerLinks implements PeerLinks {
 			[REPORTS_HEADER]: '1',
 			[PROMISES_HEADER]: '1',
 			[WITNESSES_HEADER]: '1',
+			[STORAGE_PROBES_HEADER]: '1',
 			[PROGRESS_HEADER]: String(options.timing.checkMilliseconds),
 			[PROCESS_HEADER]: randomUUID(),
 			// The path of a Unix socket may contain characters that a header cannot.
@@ -175,11 +192,9 @@ class UndiciPeerLinks implements PeerLinks {
 		this.roster = new PeerRoster(
 			options,
 			(guest) => this.#addOrUpdatePeer(guest),
-			(reason) =>
-				options.executor.run(() => {
-					throw new FatalError('data_dir_foreign', reason);
-				}),
+			(slot) => this.#peers.get(slot)?.listedProcess ?? null,
 		);
+		this.#strangerVerdict = new StrangerVerdict(options.restoredState, options.timing);
 		this.#checks = setInterval(() => this.#check(), options.timing.checkMilliseconds);
 	}
 
@@ -342,6 +357,7 @@ class UndiciPeerLinks implements PeerLinks {
 		this.#inbound.get(key)?.connection.destroy();
 		const connection: PeerInbound = new PeerInbound(socket, head, {
 			frames: (bodies) => this.#onFrames(from, channel, bodies),
+			checkStorage: this.#options.checkStorage,
 			closed: (fault) => {
 				if (this.#inbound.get(key)?.connection === connection) {
 					this.#inbound.delete(key);
@@ -460,6 +476,7 @@ class UndiciPeerLinks implements PeerLinks {
 			timing,
 			random,
 			logger,
+			processId: processIdOf(this.streamHeaders),
 			request: (address, path, attempt) => this.#request(address, path, attempt),
 			connected: () => this.#onConnected(member.slot),
 			traffic: this.#traffic.of(member.id),
@@ -472,14 +489,14 @@ class UndiciPeerLinks implements PeerLinks {
 	/** While the control link was down, any process could connect as this peer. */
 	#onConnected(slot: Slot): void {
 		for (const { from, processId, connection } of this.#inbound.values()) {
-			if (from === slot && !this.#admits(slot, processId)) {
+			if (from === slot && !this.admits(slot, processId)) {
 				connection.destroy();
 			}
 		}
 		this.#reverseDialers.get(slot)?.dialMissing();
 	}
 
-	#admits(slot: Slot, processId: ProcessId): boolean {
+	admits(slot: Slot, processId: ProcessId): boolean {
 		return this.#peers.get(slot)?.admits(processId) === true;
 	}
 
@@ -498,7 +515,7 @@ class UndiciPeerLinks implements PeerLinks {
 				const inbound = this.#inbound.get(`${from}/${channel}`);
 				return inbound === undefined ? null : inbound.isReverse ? 'reverse' : 'direct';
 			},
-			admits: (processId) => this.#admits(from, processId),
+			admits: (processId) => this.admits(from, processId),
 			receive: (channel, socket, processId) => this.#receive({ from, processId, socket, isReverse: true }, channel, EMPTY_BYTES),
 			serve: (socket) => this.serve(socket),
 		});
@@ -552,6 +569,19 @@ class UndiciPeerLinks implements PeerLinks {
 		}
 		if (this.#peers.size > 0 && ++this.#checkCount === MOVED_AT_CHECK) {
 			this.#maybeLogMove();
+		}
+		this.#maybeExitAsStranger();
+	}
+
+	#maybeExitAsStranger(): void {
+		const voters = this.roster.members.filter(({ isLearner }) => isLearner !== true);
+		// A voter that has connected shares this member's state, whatever runs at its listed URL.
+		const refusals = voters.map(({ slot }) => (this.#inbound.has(`${slot}/${CHANNEL.control}`) ? null : (this.#peers.get(slot)?.otherState ?? null)));
+		const reason = this.#strangerVerdict.check(refusals);
+		if (reason !== null) {
+			this.#options.executor.run(() => {
+				throw new FatalError('data_dir_foreign', reason);
+			});
 		}
 	}
 

@@ -9,13 +9,14 @@ import type { PeerFeatures } from '../../raft/input.ts';
 import { updateCommandFor } from '../../state/members/moved.ts';
 import { tcpInfoOf } from '../tcp-options.ts';
 import { cloneRefusalFor, PeerAdmission, type ProcessId } from './admission.ts';
-import { ConnectionPool, fetchText, type PeerRequest } from './http-client.ts';
-import { ADVERTISED_HEADER, type LinkConnection, PeerLink, processIdOf } from './link.ts';
+import { ConnectionPool, fetchText, type PeerRequest, type UpgradeRefusal } from './http-client.ts';
+import { ADVERTISED_HEADER, type LinkConnection, PeerLink, processIdOf, REMOVED_REFUSAL } from './link.ts';
 import { LatencyMeter } from './meters.ts';
 import { ReverseSockets } from './reverse/sockets.ts';
 import { RttHistoryRecorder } from './rtt-history.ts';
 import { HourRtts, RecentRtts } from './rtt-stats.ts';
 import { STREAM_PATHS, type StreamRequest } from './server.ts';
+import { stateInRefusal } from './strangers.ts';
 import { TcpMeter } from './tcp-stats.ts';
 import type { PeerTiming } from './timing.ts';
 import type { Traffic } from './traffic.ts';
@@ -24,6 +25,8 @@ export interface OutgoingPeerPorts {
 	readonly timing: PeerTiming;
 	readonly random: Random;
 	readonly logger: Logger;
+	/** The ID of this process. */
+	readonly processId: ProcessId;
 	readonly request: (address: PeerAddress, path: string, attempt: number) => PeerRequest;
 	/** Called when the peer reports that this member has been removed from the cluster. */
 	readonly removed: () => void;
@@ -49,6 +52,10 @@ const CHANNEL_NAMES = { [CHANNEL.control]: 'control', [CHANNEL.bulk]: 'bulk' } a
 export class OutgoingPeer {
 	/** Replaced when the member publishes new peer URLs. The new URLs take effect at the next dial. */
 	address: PeerAddress;
+	/** The process that has last responded to the control link's dial. */
+	listedProcess: ProcessId = null;
+	/** The restored state with which that process has refused this member. Null if it has not, or if the control link has come up since. */
+	otherState: string | null = null;
 	readonly #ports: OutgoingPeerPorts;
 	readonly #control: PeerLink;
 	readonly #bulk: PeerLink;
@@ -206,7 +213,7 @@ export class OutgoingPeer {
 		}
 		if (verdict === 'suspect') {
 			// If the peer's machine has restarted, the probe ends the stale connection.
-			this.probe();
+			this.#control.probeStorage();
 			return `another process is connected as member ${this.address.id}: a copy of its data directory must not be started`;
 		}
 		const at = performance.now();
@@ -230,7 +237,21 @@ export class OutgoingPeer {
 	#onControlResponses(count: number): void {
 		this.#admission.responsesReceived(count);
 		if (this.#admission.hasSuspects) {
-			this.probe();
+			this.#control.probeStorage();
+		}
+	}
+
+	/**
+	 * Only the refusals of the control link are believed, which is then down. While it is up, the peer accepts this process, so a refusal comes from
+	 * another process at the listed URL, such as the peer's old machine.
+	 */
+	#onControlRefused({ reason, headers }: UpgradeRefusal): void {
+		this.listedProcess = processIdOf(headers);
+		this.otherState = stateInRefusal(reason);
+		if (reason === REMOVED_REFUSAL) {
+			this.#ports.removed();
+		} else if (reason === cloneRefusalFor(this.#ports.processId)) {
+			this.#ports.cloned();
 		}
 	}
 
@@ -264,8 +285,7 @@ export class OutgoingPeer {
 					this.#ports.notify((events) => events.rttMeasured(this.address.slot, milliseconds));
 				}
 			},
-			removed: () => this.#ports.removed(),
-			cloned: () => this.#ports.cloned(),
+			refused: (refusal) => channel === CHANNEL.control && this.#onControlRefused(refusal),
 			down: (wasUp, reason) => this.#down(channel, wasUp, reason),
 			unreachable: () => channel === CHANNEL.control && this.#ports.notify((events) => events.unreachable(this.address.slot)),
 			dropped: (frames) => this.#log('debug', 'dropped frames to a peer', channel, { frames }),
@@ -277,7 +297,10 @@ export class OutgoingPeer {
 		this.#logged.delete(channel);
 		this.#log('info', 'established a connection to a peer', channel, {});
 		if (channel === CHANNEL.control) {
-			this.#admission.setIncumbent(processIdOf(this.connection?.headers));
+			const incumbent = processIdOf(this.connection?.headers);
+			this.#admission.setIncumbent(incumbent);
+			this.listedProcess = this.#control.isReversed ? this.listedProcess : incumbent;
+			this.otherState = null;
 			if (!this.admits(processIdOf(this.#bulk.connection?.headers))) {
 				this.#bulk.drop('the control connection leads to another process');
 			}

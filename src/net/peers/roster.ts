@@ -10,9 +10,11 @@ import { must } from '../../base/assert.ts';
 import type { Slot } from '../../base/brand.ts';
 import { splitUrl } from '../../config/urls.ts';
 import type { PeerAddress } from '../../protocol/interfaces/peer-links.ts';
-import { isRestoredState, RESTORED_STATE_HEADER } from '../../state/members/restored-state.ts';
 import { isId } from '../../state/members/storage.ts';
-import { isSlot } from './rpcs.ts';
+import type { ProcessId } from './admission.ts';
+import { processIdOf, REMOVED_REFUSAL } from './link.ts';
+import { identityHeaders, isSlot } from './rpcs.ts';
+import { doubtOf, mismatchOf, restoredStateOf } from './strangers.ts';
 
 export interface RosterOptions {
 	/** This member's ID in hex. */
@@ -24,7 +26,7 @@ export interface RosterOptions {
 	readonly clusterId: string | null;
 	/** The etcd API version that this member implements, such as 3.7.1. */
 	readonly versionText: string;
-	/** Identifies the backup and options that this member was restored with. Peers with a different value are rejected. Not checked if absent. */
+	/** Identifies the backup and options that this member was restored with. Peers with a different value are rejected (strangers.ts). */
 	readonly restoredState?: string | undefined;
 }
 
@@ -42,23 +44,21 @@ export class PeerRoster {
 	readonly #options: RosterOptions;
 	/** Called when a guest is admitted. May be called again for the same guest, possibly with new URLs. */
 	readonly #onGuest: (guest: PeerAddress) => void;
-	/** Called if a majority of voters were restored from a different backup, or with different options. `reason` includes the remedy. */
-	readonly #onOutvoted: (reason: string) => void;
-	/** The `restoredState` of each member whose last request was rejected because that value differs from ours. Keyed by member ID. */
-	readonly #otherStates = new Map<string, string>();
+	/** Returns the process that has last responded to a dial of the member's listed URLs. */
+	readonly #listedProcessOf: (member: Slot) => ProcessId;
 	#clusterId: string | null;
 	#byId = new Map<string, PeerAddress>();
 	#guests = new Map<string, PeerAddress>();
 	/** IDs of removed members. As in etcd, their requests are rejected with 410 Gone. */
 	#removed: ReadonlySet<string> = new Set();
 
-	constructor(options: RosterOptions, onGuest: (guest: PeerAddress) => void, onOutvoted: (reason: string) => void = () => {}) {
+	constructor(options: RosterOptions, onGuest: (guest: PeerAddress) => void, listedProcessOf: (member: Slot) => ProcessId = () => null) {
 		this.selfId = options.selfId;
 		this.restoredState = options.restoredState;
 		this.#options = options;
 		this.#clusterId = options.clusterId;
 		this.#onGuest = onGuest;
-		this.#onOutvoted = onOutvoted;
+		this.#listedProcessOf = listedProcessOf;
 	}
 
 	get clusterId(): string | null {
@@ -94,13 +94,10 @@ export class PeerRoster {
 	headersTo(member: PeerAddress): Record<string, string> {
 		const { selfId, selfSlot, advertiseUrls, versionText, restoredState } = this.#options;
 		return {
-			'X-Etcd-Cluster-ID': must(this.#clusterId, 'the cluster ID, which dialing requires'),
-			'X-Server-From': selfId,
+			...identityHeaders({ clusterId: must(this.#clusterId, 'the cluster ID, which dialing requires'), selfId, to: member.id, restoredState }),
 			'X-Server-Version': versionText,
-			'X-Raft-To': member.id,
 			[SLOT_HEADER]: String(selfSlot),
 			[URLS_HEADER]: (this.#byId.get(selfId)?.urls ?? advertiseUrls).join(','),
-			...(restoredState === undefined ? {} : { [RESTORED_STATE_HEADER]: restoredState }),
 		};
 	}
 
@@ -125,31 +122,25 @@ export class PeerRoster {
 		if (typeof from !== 'string' || from === this.selfId) {
 			return refuse(403, 'not a member of this cluster');
 		}
+		const self = { id: this.selfId, state: this.restoredState };
+		const caller = { id: from, state: restoredStateOf(headers) };
+		// This comes first, because a removal in one history says nothing about the member with that ID in another.
+		const mismatch = mismatchOf(self, caller);
+		if (mismatch !== null) {
+			return refuse(412, mismatch);
+		}
 		const member = this.#byId.get(from);
 		if (member === undefined && this.#removed.has(from)) {
-			return refuse(410, 'the member has been permanently removed from the cluster');
+			return refuse(410, REMOVED_REFUSAL);
 		}
-		const state = headers[RESTORED_STATE_HEADER];
-		if (this.restoredState !== undefined && isRestoredState(state) && state !== this.restoredState) {
-			return this.#refuseOtherState(from, state);
+		// RPCs and releases before 0.7.0 send no process ID.
+		const processId = processIdOf(headers);
+		const isListed = processId === null || (member !== undefined && processId === this.#listedProcessOf(member.slot));
+		const doubt = isListed ? null : doubtOf(self, caller);
+		if (doubt !== null) {
+			return refuse(412, doubt);
 		}
-		this.#otherStates.delete(from);
 		return member === undefined ? this.#admitGuest(from, headers) : { ok: true, from: member.slot };
-	}
-
-	#refuseOtherState(from: string, state: string): PeerCheck {
-		if (this.#byId.has(from)) {
-			this.#otherStates.set(from, state);
-		}
-		const voters = this.members.filter(({ isLearner }) => isLearner !== true);
-		const others = voters.flatMap(({ id }) => this.#otherStates.get(id) ?? []);
-		if (others.length * 2 > voters.length) {
-			const states = `this member was restored from (${this.restoredState}), but most members from (${[...new Set(others)].join(') or (')})`;
-			const remedy = 'on each member with the wrong state, move the data directory away and run quorate import with the same backup and options';
-			this.#onOutvoted(`${states}: ${remedy}`);
-		}
-		const states = `${this.selfId} has (${this.restoredState}), ${from} has (${state})`;
-		return refuse(412, `restored state mismatch: all members must import the same backup with the same options: ${states}`);
 	}
 
 	#admitGuest(id: string, headers: IncomingHttpHeaders): PeerCheck {

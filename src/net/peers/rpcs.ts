@@ -12,6 +12,7 @@ import type { LeaseRequest, LeaseResponse } from '../../protocol/interfaces/lead
 import type { PeerEvents } from '../../protocol/interfaces/peer-links.ts';
 import type { PeerHash, RttHistory, RttSeries } from '../../protocol/messages.ts';
 import type { MemberProgress } from '../../raft/member-progress.ts';
+import { RESTORED_STATE_HEADER } from '../../state/members/restored-state.ts';
 import { SLOT_MAX } from '../../state/members/storage.ts';
 import { type ConnectionPool, fetchText, type PeerRequest, type PeerTls } from './http-client.ts';
 
@@ -250,9 +251,18 @@ export async function callPeer<Input, Output>(
 	return null;
 }
 
+interface CallIdentity {
+	readonly clusterId: string;
+	readonly selfId: string;
+	readonly to: string;
+	/** If present, a process with another history refuses the call (strangers.ts). */
+	readonly restoredState?: string | undefined;
+}
+
 /** Returns the headers that identify the cluster, the sender and the recipient. */
-export function identityHeaders({ clusterId, selfId, to }: { readonly clusterId: string; readonly selfId: string; readonly to: string }) {
-	return { 'X-Etcd-Cluster-ID': clusterId, 'X-Server-From': selfId, 'X-Raft-To': to };
+export function identityHeaders({ clusterId, selfId, to, restoredState }: CallIdentity): Record<string, string> {
+	const restored = restoredState === undefined ? {} : { [RESTORED_STATE_HEADER]: restoredState };
+	return { 'X-Etcd-Cluster-ID': clusterId, 'X-Server-From': selfId, 'X-Raft-To': to, ...restored };
 }
 
 /** Returns null unless the text is a JSON array of objects and `read` accepts every one. */

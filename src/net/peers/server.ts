@@ -56,7 +56,7 @@ export interface PeerServerPorts extends MemberFiles {
 	readonly logger: Logger;
 	/** The etcd API version that this member implements, such as 3.7.1. */
 	readonly versionText: string;
-	/** Describe this process in each upgrade response. */
+	/** Describe this process in each response to an upgrade request. */
 	readonly streamHeaders: Readonly<Record<string, string>>;
 	/** Returns why the stream cannot be used now, or null if it can. */
 	conflictOf(request: StreamRequest): string | null;
@@ -105,13 +105,7 @@ function upgrade(ports: PeerServerPorts, request: IncomingMessage, socket: Duple
 		refuseUpgrade(ports, socket, 409, conflict);
 		return;
 	}
-	const lines = [
-		'HTTP/1.1 101 Switching Protocols',
-		'Connection: Upgrade',
-		`Upgrade: ${PEER_PROTOCOL}`,
-		...Object.entries(ports.streamHeaders).map(([name, value]) => `${name}: ${value}`),
-		...ownHeaderLines(ports),
-	];
+	const lines = ['HTTP/1.1 101 Switching Protocols', 'Connection: Upgrade', `Upgrade: ${PEER_PROTOCOL}`, ...ownHeaderLines(ports)];
 	socket.write(`${lines.join('\r\n')}\r\n\r\n`);
 	lowerMinimumRto(socket);
 	ports.stream(stream, head);
@@ -258,7 +252,8 @@ function respondText(response: ServerResponse, text: string): void {
 
 function ownHeaderLines(ports: PeerServerPorts): string[] {
 	const { clusterId, selfId } = ports.roster;
-	const lines = [`X-Server-From: ${selfId}`, `X-Server-Version: ${ports.versionText}`];
+	const described = Object.entries(ports.streamHeaders).map(([name, value]) => `${name}: ${value}`);
+	const lines = [...described, `X-Server-From: ${selfId}`, `X-Server-Version: ${ports.versionText}`];
 	return clusterId === null ? lines : [...lines, `X-Etcd-Cluster-ID: ${clusterId}`];
 }
 

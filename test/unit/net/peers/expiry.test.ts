@@ -42,7 +42,7 @@ async function delivered(t: TestContext, act: (link: PeerLink) => void): Promise
 			probeSent: ignore,
 			responsesReceived: ignore,
 			probeAnswered: ignore,
-			removed: ignore,
+			refused: ignore,
 			unreachable: ignore,
 			dropped: ignore,
 		},

@@ -32,7 +32,7 @@ async function checkWhileWriting(t: TestContext, { answersProbes }: { readonly a
 			probeSent: ignore,
 			responsesReceived: ignore,
 			probeAnswered: ignore,
-			removed: ignore,
+			refused: ignore,
 			unreachable: ignore,
 			dropped: ignore,
 		},

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Index, Slot } from '../../../../src/base/brand.ts';
 import { SeededRandom } from '../../../../src/base/random.ts';
-import { openPeerNetwork, type PeerNetwork } from '../../../../src/net/peers/network.ts';
+import { openPeerNetwork, type PeerNetwork, type PeerNetworkOptions } from '../../../../src/net/peers/network.ts';
 import { type PeerTiming, peerTiming } from '../../../../src/net/peers/timing.ts';
 import type { LeaseRequest } from '../../../../src/protocol/interfaces/leader-leases.ts';
 import type { Logger } from '../../../../src/protocol/interfaces/logger.ts';
@@ -81,7 +81,7 @@ export class TestCluster {
 	readonly #fakePeers: HttpServer[] = [];
 	readonly #fakePeerSockets: Socket[] = [];
 
-	async open(slot: number, timing: Partial<PeerTiming> = {}): Promise<TestMember> {
+	async open(slot: number, timing: Partial<PeerTiming> = {}, more: Partial<PeerNetworkOptions> = {}): Promise<TestMember> {
 		const directory = await mkdtemp(join(tmpdir(), 'quorate-peer-'));
 		this.#directories.push(directory);
 		const lines = new Recorder<string>();
@@ -101,7 +101,9 @@ export class TestCluster {
 			random: new SeededRandom(slot),
 			executor: { run: (work) => void setImmediate(work) },
 			cloned: (witness) => cloneReports.add(witness),
+			checkStorage: async () => true,
 			logger,
+			...more,
 		});
 		const url = network.listenUrls[0];
 		assert.ok(url !== undefined);

@@ -121,6 +121,41 @@ test('peer network: clones: a member that reboots behind a connection that stays
 	assert.deepEqual(rebooted.cloneReports.values, []);
 });
 
+test('peer network: clones: a member that cannot write convicts no clone until its storage recovers', LIMIT, async (t) => {
+	const cluster = new TestCluster();
+	t.after(() => cluster.close());
+	const checkStorage = t.mock.fn(async () => false);
+	const [a, b, copy] = [await cluster.open(1, TIMING), await cluster.open(2, TIMING, { checkStorage }), await cluster.open(2, TIMING)];
+	introduce(a, b);
+	await a.ups.untilCount(1);
+	copy.network.links.setMembers(CLUSTER_ID, [addressOf(a), addressOf(b)], []);
+	await eventually(() => (linkOf(copy)?.fail ?? 0) >= 6, { what: 'several refusals' });
+	assert.deepEqual([copy.cloneReports.values, copy.ups.values], [[], []]);
+	checkStorage.mock.mockImplementation(async () => true);
+	await copy.cloneReports.untilCount(1);
+});
+
+test("peer network: clones: a member that is connected to its peer ignores the verdict of that peer's old machine", LIMIT, async (t) => {
+	const { cluster, a, b } = await openOneWay(t);
+	const [oldA, oldB] = [await cluster.open(1, TIMING), await cluster.open(2, TIMING)];
+	introduce(oldA, oldB);
+	await oldB.ups.untilCount(1);
+	a.network.links.setMembers(CLUSTER_ID, [addressOf(a), addressOf(oldB)], []);
+	await eventually(() => /is a clone/.test(linkOf(a)?.reverse?.dialError ?? ''), { what: "the old machine's verdict" });
+	await assertDelivers(a, b);
+	assert.deepEqual(a.cloneReports.values, []);
+});
+
+test('peer network: clones: a snapshot from a clone is refused', LIMIT, async (t) => {
+	const { cluster, a, b } = await openOneWay(t);
+	const clone = await cluster.open(2, TIMING);
+	clone.network.links.setMembers(CLUSTER_ID, [addressOf(a), addressOf(b)], []);
+	const path = join(clone.directory, 'snapshot');
+	writeFileSync(path, 'content');
+	const file = { to: a.slot, index: toIndex(5), term: toTerm(1), leaderTerm: toTerm(1), path };
+	assert.equal(await new Promise((done) => clone.network.links.sendSnapshot(file, done)), false);
+});
+
 test('peer network: reverse: a connection must be as well authenticated as the one that it replaces', () => {
 	const [https, http] = ['https://a:1', 'http://a:1'];
 	const mutual = { requiresCertificate: true, isSelfSigned: false };

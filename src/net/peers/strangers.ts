@@ -1,0 +1,82 @@
+/**
+ * Keeps out *strangers*: processes that have this cluster's IDs, but another history. The IDs are derived from the peer URLs and the token, so a
+ * restore repeats them. A stranger is therefore a member that imported the wrong backup, an old machine that boots after a restore, or a rehearsal of
+ * a restore. Members recognize one by its restored state (state/members/restored-state.ts).
+ *
+ * Any machine can dial a member, so an incoming request proves nothing about the cluster, and is only refused. The cluster is whatever runs at the
+ * listed peer URLs. A member concludes that it is the stranger only from the responses to its own dials.
+ */
+import type { IncomingHttpHeaders } from 'node:http';
+import { isRestoredState, NOT_RESTORED, RESTORED_STATE_HEADER } from '../../state/members/restored-state.ts';
+import type { PeerTiming } from './timing.ts';
+
+/** Members of different releases parse this text, so its format must not change. */
+const MISMATCH = 'restored state mismatch: all members must import the same backup with the same options';
+const RESPONDER_STATE = new RegExp(`^${MISMATCH}: \\w+ has \\((.*?)(?:\\), \\w+ has \\(|$)`);
+
+export interface StateHolder {
+	readonly id: string;
+	/** Undefined if the data came from etcd's directory, or from a release before 0.2.0. */
+	readonly state: string | undefined;
+}
+
+export function restoredStateOf(headers: IncomingHttpHeaders): string | undefined {
+	const state = headers[RESTORED_STATE_HEADER];
+	return isRestoredState(state) ? state : undefined;
+}
+
+/** Returns the refusal for a caller that is certainly a stranger, or null. */
+export function mismatchOf(self: StateHolder, caller: StateHolder): string | null {
+	if (self.state === undefined || caller.state === undefined || self.state === caller.state) {
+		return null;
+	}
+	return `${MISMATCH}: ${self.id} has (${self.state}), ${caller.id} has (${caller.state})`;
+}
+
+/**
+ * Returns the refusal for a caller that may be a stranger, or null. That is so if one side was restored, and the other has no recorded state. Such a
+ * caller is accepted only if it is the process at its listed URL.
+ */
+export function doubtOf(self: StateHolder, caller: StateHolder): string | null {
+	const [restored, other] = self.state === undefined ? [caller, self] : [self, caller];
+	if (other.state !== undefined || restored.state === undefined || restored.state === NOT_RESTORED) {
+		return null;
+	}
+	const states = `${restored.id} was restored from (${restored.state}), but ${other.id} has no record of a restore`;
+	return `restored state mismatch: ${states}, and the caller is not the process at the listed peer URL of ${caller.id}`;
+}
+
+/** Returns the state of the member that has refused a dial with `reason`, or null if the refusal has another cause. */
+export function stateInRefusal(reason: string): string | null {
+	return RESPONDER_STATE.exec(reason)?.[1] ?? null;
+}
+
+/** Decides when this member is itself the stranger. */
+export class StrangerVerdict {
+	readonly #ownState: string | undefined;
+	/** If DNS still leads to the old machines, the real peers need this long to dial this member. */
+	readonly #checksMin: number;
+	/** The consecutive checks at which most voters had refused this member. */
+	#checks = 0;
+
+	constructor(ownState: string | undefined, { backoff, checkMilliseconds }: PeerTiming) {
+		this.#ownState = ownState;
+		this.#checksMin = 1 + Math.ceil((2 * backoff.maxMs) / checkMilliseconds);
+	}
+
+	/**
+	 * Called once per check. `refusals` has an item for each voter: the state with which it has refused this member's dial, or null. Returns the error
+	 * with which this member must exit, or null.
+	 */
+	check(refusals: readonly (string | null)[]): string | null {
+		const otherStates = refusals.filter((state) => state !== null);
+		this.#checks = otherStates.length * 2 > refusals.length ? this.#checks + 1 : 0;
+		if (this.#checks < this.#checksMin) {
+			return null;
+		}
+		const states = `this member was restored from (${this.#ownState}), but most members from (${[...new Set(otherStates)].join(') or (')})`;
+		const ifImported = 'if this member imported the wrong data, move its data directory away and run quorate import with the same backup and options';
+		const ifReplaced = 'If it is an old machine of a cluster that has been restored, leave it stopped. To rehearse a restore, use other peer URLs';
+		return `${states}: ${ifImported}. ${ifReplaced}`;
+	}
+}
