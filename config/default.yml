@@ -180,8 +180,8 @@ corrupt-check-time: "5m0s"
 # revision. 0 disables the check. From 0s to 24h.
 compact-hash-check-time: "1m0s"
 
-# Compare the store's hash with the other members before serving clients, and exit if it differs. If the comparison
-# takes longer than the request timeout, it continues while the member serves.
+# Compare the store's hash with the other members before serving clients, and exit if one differs, unless a majority has
+# this member's hash. If the comparison takes longer than the request timeout, it continues while the member serves.
 experimental-initial-corrupt-check: false
 
 # ---- Security (client port, then peer port) ----

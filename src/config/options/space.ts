@@ -41,7 +41,7 @@ export const SPACE_OPTIONS = {
 	'experimental-initial-corrupt-check': {
 		type: 'boolean',
 		default: false,
-		help: "Compare the store's hash with the other members before serving clients, and exit if it differs. If the comparison takes longer than the request timeout, it continues while the member serves.",
+		help: "Compare the store's hash with the other members before serving clients, and exit if one differs, unless a majority has this member's hash. If the comparison takes longer than the request timeout, it continues while the member serves.",
 	},
 } as const satisfies Record<string, OptionSpec>;
 

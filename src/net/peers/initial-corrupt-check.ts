@@ -1,6 +1,7 @@
 /**
  * Implements --experimental-initial-corrupt-check. Before serving clients, a member compares its store's hash with the other members' hashes at the
- * same revision. A mismatch is fatal. As in etcd, a peer is skipped if it is unreachable, returns no hash, or has a different compact revision.
+ * same revision. As in etcd, a peer is skipped if it is unreachable, returns no hash, or has a different compact revision. A mismatch is fatal, unless
+ * a majority of the voters has this member's hash. In etcd, one corrupt member keeps each of the others from restarting.
  *
  * etcd also skips a peer that does not respond within the request timeout. Here, the member then starts to serve, and the check continues.
  */
@@ -23,9 +24,10 @@ export interface InitialCheck {
 	readonly clusterId: string;
 	/** This member's ID in hex. */
 	readonly selfId: string;
+	readonly restoredState: string | undefined;
 	readonly tls: PeerTls;
 	readonly logger: Logger;
-	/** How long the check may delay serving. */
+	/** How long the check may delay serving, and how long it waits for the other peers after a mismatch. */
 	readonly waitMilliseconds: number;
 	/** Timeout for a peer's hash. */
 	readonly peerMilliseconds: number;
@@ -41,6 +43,7 @@ export interface StartedCheck {
 /** In the `background` phase, the member serves clients. */
 interface Progress {
 	phase: 'waiting' | 'background' | 'ended';
+	hasMismatch: boolean;
 }
 
 const PAGE_RECORDS = 64;
@@ -48,12 +51,15 @@ const SLICE_MILLISECONDS = 1;
 
 /** Resolves when the member may serve clients. Rejects if a mismatch is found before then. */
 export async function checkBeforeServing(check: InitialCheck): Promise<StartedCheck> {
-	const progress: Progress = { phase: 'waiting' };
+	const progress: Progress = { phase: 'waiting', hasMismatch: false };
 	const cancel = (): void => {
 		progress.phase = 'ended';
 	};
 	const done = compare(check, progress).finally(cancel);
 	await Promise.race([done, delay(check.waitMilliseconds, null, { ref: false })]);
+	if (progress.hasMismatch) {
+		await done;
+	}
 	if (progress.phase === 'waiting') {
 		progress.phase = 'background';
 		check.logger.log('info', 'the initial corruption check continues in the background', { 'local-member-id': check.selfId });
@@ -61,8 +67,10 @@ export async function checkBeforeServing(check: InitialCheck): Promise<StartedCh
 	return { done, cancel };
 }
 
-async function compare({ reader, clusterId, selfId, tls, logger, peerMilliseconds }: InitialCheck, progress: Progress): Promise<void> {
-	const others = reader.read(list).filter(({ id }) => id !== selfId);
+async function compare(check: InitialCheck, progress: Progress): Promise<void> {
+	const { reader, clusterId, selfId, restoredState, tls, logger, peerMilliseconds } = check;
+	const members = reader.read(list);
+	const others = members.filter(({ id }) => id !== selfId);
 	if (others.length === 0) {
 		return;
 	}
@@ -70,21 +78,37 @@ async function compare({ reader, clusterId, selfId, tls, logger, peerMillisecond
 	logger.log('info', 'starting initial corruption check', { 'local-member-id': selfId, revision });
 	// All members hash at the same time. If no peer returns a hash, the local hash is abandoned.
 	const hashing = hashStore(reader, revision, progress);
+	const agreeing = new Set([selfId]);
+	const mismatches: string[] = [];
+	let onMismatch = (): void => {};
+	const firstMismatch = new Promise<void>((resolve) => {
+		onMismatch = resolve;
+	});
 	const peers = others.map(async ({ id, peerUrls }) => {
-		const headers = identityHeaders({ clusterId, selfId, to: id });
+		const headers = identityHeaders({ clusterId, selfId, to: id, restoredState });
 		const remote = await callPeer(HASH, revision, { urls: peerUrls, headers, tls }, peerMilliseconds);
 		const own = remote?.code === CODES.ok.code ? await hashing : null;
 		if (own === null || remote?.compactRevision !== own.compactRevision) {
 			const fields = { 'remote-peer-id': id, code: remote?.code ?? null, 'compact-revision': own?.compactRevision ?? null };
 			logger.log('warn', 'could not compare the store with a remote peer', fields);
-		} else if (remote.hash !== own.hash) {
-			const where = `at revision ${revision}, compacted at ${own.compactRevision}`;
-			const hashes = `its hash is ${own.hash}, but member ${id} has ${remote.hash}`;
-			throw new FatalError('store_damaged', `store: member ${selfId} found data inconsistency with peers ${where}: ${hashes}; ${REBUILD}`);
+		} else if (remote.hash === own.hash) {
+			agreeing.add(id);
+		} else {
+			progress.hasMismatch = true;
+			onMismatch();
+			mismatches.push(`at revision ${revision}, compacted at ${own.compactRevision}: its hash is ${own.hash}, but member ${id} has ${remote.hash}`);
 		}
 	});
-	// A corrupt record fails the check without waiting for the peers.
-	await Promise.race([Promise.all(peers), Promise.all([hashing, ...peers])]);
+	// A corrupt record fails the check without waiting for the peers. After a mismatch, a peer that hangs must not keep this member running.
+	const deadline = firstMismatch.then(() => delay(check.waitMilliseconds, null, { ref: false }));
+	await Promise.race([Promise.all(peers), Promise.all([hashing, ...peers]), deadline]);
+	const voters = members.filter(({ learner }) => !learner);
+	if (mismatches.length > 0 && voters.filter(({ id }) => agreeing.has(id)).length * 2 <= voters.length) {
+		throw new FatalError('store_damaged', `store: member ${selfId} found data inconsistency with peers ${mismatches[0]}; ${REBUILD}`);
+	}
+	for (const mismatch of mismatches) {
+		logger.log('error', "a peer's store differs from that of the majority", { 'local-member-id': selfId, mismatch });
+	}
 	if (progress.phase !== 'ended') {
 		logger.log('info', 'initial corruption check passed', { 'local-member-id': selfId });
 	}

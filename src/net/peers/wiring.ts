@@ -28,14 +28,19 @@ type Peer = Pick<MemberRecord, 'id' | 'peerUrls'>;
 export type PeerClient = Awaited<ReturnType<typeof openPeerClient>>;
 
 export async function openPeerClient(
-	{ config, self: { clusterId, memberId: selfId } }: ActorContext<'api'>,
+	{ config, self: { clusterId, memberId: selfId, restoredState } }: ActorContext<'api'>,
 	logger: Logger,
 	callInReverse: CallInReverse,
 ) {
 	const tls = await TlsMaterial.openIfSecured(config.peerTls, logger);
 	const connections = new ConnectionPool();
 	const reverse = new ReverseCalls(callInReverse);
-	const targetOf = ({ id, peerUrls }: Peer) => ({ urls: peerUrls, headers: identityHeaders({ clusterId, selfId, to: id }), tls, connections });
+	const targetOf = ({ id, peerUrls }: Peer) => ({
+		urls: peerUrls,
+		headers: identityHeaders({ clusterId, selfId, to: id, restoredState }),
+		tls,
+		connections,
+	});
 	const call = <Input, Output>(member: Peer, rpc: PeerRpc<Input, Output>, input: Input, milliseconds = PEER_QUERY_MILLISECONDS) =>
 		reverse.call({ to: member.id, rpc, input, milliseconds }, () => callPeer(rpc, input, targetOf(member), milliseconds));
 	const actorPorts: Pick<ApiActorPorts, 'fetchVersion' | 'queryLeader'> = {
@@ -52,7 +57,8 @@ export async function openPeerClient(
 export async function checkStore({ config, self, facts, executor }: ActorContext<'api'>, readers: LmdbReaders, { tls }: PeerClient, logger: Logger) {
 	const reader = readers.openGeneration(facts.generation);
 	const timeouts = { waitMilliseconds: requestMillisecondsOf(config), peerMilliseconds: hashTimeoutMilliseconds(config.quotaBackendBytes) };
-	const { done, cancel } = await checkBeforeServing({ reader, clusterId: self.clusterId, selfId: self.memberId, tls, logger, ...timeouts });
+	const { clusterId, memberId: selfId, restoredState } = self;
+	const { done, cancel } = await checkBeforeServing({ reader, clusterId, selfId, restoredState, tls, logger, ...timeouts });
 	const fail = (error: unknown): void =>
 		executor.run(() => {
 			throw error;

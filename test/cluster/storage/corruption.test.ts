@@ -80,6 +80,12 @@ test('cluster: corruption: a member with an altered store is identified, and the
 	assert.ok(found?.includes(id), `the leader's log line must name ${id}: ${found}`);
 });
 
+test("cluster: corruption: with the initial check, a peer's altered store does not keep a healthy member from restarting", async () => {
+	const healthy = shared().awake.find(({ spec }) => spec.args.some((each) => each.includes(INITIAL_CHECK)));
+	await healthy.restart();
+	assert.match(healthy.lines.join('\n'), /a peer's store differs from that of the majority/);
+});
+
 test('cluster: corruption: if the peers respond after the request timeout, the initial check still stops an altered member', async () => {
 	await withCluster(3, { flags: { [INITIAL_CHECK]: 'true', 'corrupt-check-time': '0' } }, async (cluster) => {
 		await fill(cluster);
