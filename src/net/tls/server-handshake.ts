@@ -2,24 +2,16 @@
  * Performs the server's side of a TLS handshake, and reports which certificates the client has sent.
  *
  * Invariant: a listener never requests a client's chain from Node. getPeerX509Certificate keeps about 8 KiB for each certificate, for ever or for
- * many garbage collections, and Node 24's tls.Server calls it itself. getPeerCertificate(true) links certificates without checking their signatures,
+ * many garbage collections, and before Node 24.24, tls.Server calls it itself. getPeerCertificate(true) links certificates without checking their signatures,
  * and crashes on some keys (net/trust/curves.ts). The leaf therefore comes from OpenSSL's session, and the others from the recorded handshake.
  */
 
-import type { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { TLSSocket, type TLSSocketOptions } from 'node:tls';
-import { certificatesSent } from '../trust/certificate-message.ts';
-import { childrenOf, elementsIn } from '../trust/der.ts';
-import { certificateFromDer } from '../trust/der-certificate.ts';
+import { type RecordedChain, type Recording, recordedChain, recordHandshake } from '../trust/handshake-recorder.ts';
 import { closeIfClientLeft } from './dropped-errors.ts';
-import { type Recording, recordHandshake } from './handshake-recorder.ts';
 
-export interface PresentedChain {
-	/** The client has proved that it holds this certificate's key. */
-	readonly leaf: X509Certificate;
-	/** Returns the other certificates, encoded and unverified. Throws if they cannot be read. */
-	readonly others: () => readonly Buffer[];
+export interface PresentedChain extends RecordedChain {
 	/** The code with which OpenSSL has rejected the chain, or null if it has accepted it. */
 	readonly errorCode: string | null;
 }
@@ -36,9 +28,6 @@ interface Internals {
 	/** Makes the socket emit TLS errors as `error` events. */
 	_releaseControl(): void;
 }
-
-/** The field `peer` in OpenSSL's encoding of a session (ssl/ssl_asn1.c). */
-const SESSION_PEER_TAG = 0xa3;
 
 /** Calls at most one of `ports`, and neither if the client just disconnects. The caller must decide whether to trust the chain. */
 export function startHandshake(raw: Socket, options: TLSSocketOptions & { readonly handshakeTimeout: number }, ports: HandshakePorts): void {
@@ -65,22 +54,17 @@ export function startHandshake(raw: Socket, options: TLSSocketOptions & { readon
 		ports.completed(socket, presented);
 	};
 	if (options.requestCert === true) {
-		recordHandshake(socket, raw, complete);
+		recordHandshake(socket, { sender: 'client', raw }, complete);
 	} else {
 		socket.once('secure', () => complete(null));
 	}
 }
 
-function presentedChain(socket: TLSSocket & Internals, { bytes, secret }: Recording): PresentedChain | null {
-	const peer = childrenOf(elementsIn(socket.getSession() ?? Buffer.alloc(0))[0]).find(({ tag }) => tag === SESSION_PEER_TAG);
-	if (peer === undefined) {
+function presentedChain(socket: TLSSocket & Internals, recording: Recording): PresentedChain | null {
+	const chain = recordedChain(socket, recording);
+	if (chain === null) {
 		return null;
 	}
 	const error = socket._handle.verifyError();
-	const protection = secret === null ? null : { secret, suite: socket.getCipher().standardName };
-	return {
-		leaf: certificateFromDer(peer.content),
-		others: () => certificatesSent(bytes, protection).slice(1),
-		errorCode: error === null ? null : String(error.code),
-	};
+	return { ...chain, errorCode: error === null ? null : String(error.code) };
 }

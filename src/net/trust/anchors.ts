@@ -3,7 +3,7 @@
  * has rejected. It starts from nothing and never consults OpenSSL's error code, because one error can hide another.
  */
 
-import { createHash, X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import type { SecureContextOptions } from 'node:tls';
 import { orNull, reasonOf } from '../../base/reason.ts';
 import { type Certificate, readCertificate } from './certificate-fields.ts';
@@ -28,12 +28,6 @@ export class TrustAnchors {
 	/** The certificates are parsed on first use, which most deployments never reach. */
 	constructor(pem: SecureContextOptions['ca']) {
 		this.#pem = pem;
-	}
-
-	/** Equal for equal CA files. */
-	get digest(): string {
-		const files = [this.#pem ?? []].flat();
-		return files.reduce((hash, file) => hash.update(file), createHash('sha256')).digest('hex');
 	}
 
 	/** `presented` is what the other side has sent, starting with its own certificate. Returns the reason for rejecting it, or null. */

@@ -1,9 +1,9 @@
-/** Finds the certificates in the bytes that a client has sent during a completed handshake (RFC 8446 for TLS 1.3, and RFC 5246 for TLS 1.2). */
+/** Finds the certificates in the bytes that one side has sent during a completed handshake (RFC 8446 for TLS 1.3, and RFC 5246 for TLS 1.2). */
 import { type CipherGCMTypes, createDecipheriv, createHmac } from 'node:crypto';
 import { orNull } from '../../base/reason.ts';
 import { requireValid } from './der.ts';
 
-/** How TLS 1.3 has encrypted the client's handshake messages. */
+/** How TLS 1.3 has encrypted the sender's handshake messages. */
 export interface Protection {
 	readonly suite: string;
 	readonly secret: Buffer;

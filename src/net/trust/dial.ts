@@ -5,8 +5,7 @@ import { type ConnectionOptions, connect, type DetailedPeerCertificate, type TLS
 import { TrustAnchors } from './anchors.ts';
 import { hasUnsupportedCurve } from './curves.ts';
 import { checkDialedHost, isValidForHost } from './host-names.ts';
-import { takePresentedChain } from './presented-chain.ts';
-import { recentRefusal, rememberRefusal } from './recent-refusals.ts';
+import { makeChainReader } from './presented-chain.ts';
 import { withSystemCas } from './system-cas.ts';
 
 /** The part of a TLS socket's native handle from which Node reads the result of the chain verification. */
@@ -37,7 +36,7 @@ export function anchorsOf({ ca, crl, secureContext, rejectUnauthorized }: Connec
 }
 
 /**
- * Verifies the server's chain against `anchors` if OpenSSL rejects it. Must be called before the handshake ends. `host` is the name that Node will
+ * Verifies the server's chain against `anchors` if OpenSSL rejects it. Must be called right after `tls.connect`. `host` is the name that Node will
  * look for in the certificate, or null if the caller identifies the server in another way.
  *
  * Node has no option for a custom verifier, so this supplies the result through the socket's handle. `rejectUnauthorized` stays on: Node still checks
@@ -60,23 +59,15 @@ export function useAnchors(socket: TLSSocket, anchors: TrustAnchors | null, host
 		if (!error || socket.isSessionReused()) {
 			return;
 		}
-		const key = [socket.remoteAddress, socket.remotePort, host, anchors.digest, error.message].join();
-		const refusal = recentRefusal(key, socket) ?? verify(socket, anchors, { host, key });
+		const presented = readChain();
+		// Node's check of the host name needs the certificates, which reading them may have removed from the connection.
+		socket.getPeerCertificate = () => legacyChainOf(presented);
+		const refusal = anchors.refusalOf(presented, { usage: 'serverAuth', now: Date.now() }) ?? refusalOfHost(presented[0], host);
 		handle.verifyError = () =>
 			refusal === null ? null : Object.assign(error, { message: `${error.message.replace(NODE_ADVICE, '')} (${refusal})` });
 	});
-}
-
-/** Returns the reason for rejecting the server, or null. */
-function verify(socket: TLSSocket, anchors: TrustAnchors, { host, key }: { readonly host: string | null; readonly key: string }): string | null {
-	const presented = takePresentedChain(socket);
-	// Node's check of the host name needs the certificates that were just taken.
-	socket.getPeerCertificate = () => legacyChainOf(presented);
-	const refusal = anchors.refusalOf(presented, { usage: 'serverAuth', now: Date.now() }) ?? refusalOfHost(presented[0], host);
-	if (refusal !== null) {
-		rememberRefusal(key, presented, refusal);
-	}
-	return refusal;
+	// Created last, because its recorder must run before the listener above.
+	const readChain = makeChainReader(socket);
 }
 
 /** Node would also match the common name and partial wildcards, which Go does not. */

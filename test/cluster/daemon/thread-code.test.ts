@@ -15,17 +15,25 @@ interface Report {
 	readonly role: string;
 	readonly files: readonly string[];
 	readonly builtins: readonly string[];
+	/** The arguments of process.getBuiltinModule. */
+	readonly requested: readonly string[];
 }
 
 /** Runs on every thread. An actor thread writes its report once the file `requested` exists. */
 const REPORTER = `
 const fs = require('node:fs');
 const role = require('node:worker_threads').workerData?.roles?.join('+');
+const requested = [];
+const { getBuiltinModule } = process;
+process.getBuiltinModule = (name) => {
+	requested.push(name);
+	return getBuiltinModule(name);
+};
 const timer = setInterval(() => {
 	if (role !== undefined && fs.existsSync(__dirname + '/requested')) {
 		clearInterval(timer);
 		const file = __dirname + '/' + role;
-		fs.writeFileSync(file, JSON.stringify({ role, files: Object.keys(require.cache), builtins: process.moduleLoadList }));
+		fs.writeFileSync(file, JSON.stringify({ role, files: Object.keys(require.cache), builtins: process.moduleLoadList, requested }));
 		fs.renameSync(file, file + '.json');
 	}
 }, 50).unref();
@@ -76,6 +84,13 @@ test('cluster: thread code: only the store and the API workers load the protobuf
 
 test("cluster: thread code: only the threads that listen load Node's network modules", () => {
 	assert.deepEqual(rolesWithBuiltin('net'), ['peer', 'api']);
+});
+
+test("cluster: thread code: without TLS, no thread requests Node's deprecated _http_common", () => {
+	assert.deepEqual(
+		reports.filter(({ requested }) => requested.includes('_http_common')).map(({ role }) => role),
+		[],
+	);
 });
 
 test("cluster: thread code: a broadcast does not load Node's fetch", () => {
