@@ -8,7 +8,7 @@ import type { SecureContextOptions } from 'node:tls';
 import { orNull, reasonOf } from '../../base/reason.ts';
 import { type Certificate, readCertificate } from './certificate-fields.ts';
 import { maySign, nameOf, type Purpose, refusalOfPath } from './chain-rules.ts';
-import { certificateFromDer } from './der-certificate.ts';
+import { certificateFromDer, certificateFromPem } from './der-certificate.ts';
 import { PEM_CERTIFICATE } from './system-cas.ts';
 
 interface Search {
@@ -60,7 +60,7 @@ export class TrustAnchors {
 /** A malformed certificate is not an anchor. */
 function parseAnchors(pem: SecureContextOptions['ca']): readonly Certificate[] {
 	const blocks = [pem ?? []].flat().flatMap((file) => Buffer.from(file).toString('latin1').match(PEM_CERTIFICATE) ?? []);
-	return blocks.flatMap((block) => orNull(() => readCertificate(new X509Certificate(block))) ?? []);
+	return blocks.flatMap((block) => orNull(() => readCertificate(certificateFromPem(block))) ?? []);
 }
 
 /** Extends a chain downward to the leaf. In this direction, an untrusted client cannot choose an expensive key for a signature check. */

@@ -1,5 +1,6 @@
 /** Repeated dials of a server whose chain OpenSSL rejects. Node leaks memory whenever it returns a chain, so these tests count those calls. */
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import type { AddressInfo, LookupFunction } from 'node:net';
 import { type TestContext, test } from 'node:test';
@@ -81,6 +82,16 @@ test('trust: redials: the check for revoked CAs gets the chain of this handshake
 	const checkServerIdentity = (_host: string, certificate: object): Error =>
 		new Error((certificate as DetailedPeerCertificate).issuerCertificate.serialNumber);
 	assert.equal((await dial({ checkServerIdentity })).outcome, reissued.serial.subarray(2).toString('hex').toUpperCase());
+});
+
+test('trust: redials: the same certificates are not parsed again, because their memory would be freed late', async (t) => {
+	const { dial } = await startServer(t, [own, issuer]);
+	await dial();
+	const { mock } = t.mock.method(X509Certificate.prototype, 'verify');
+	await dial();
+	const verified = new Set(mock.calls.map((call) => call.this));
+	await dial();
+	assert.deepEqual([verified.size, new Set(mock.calls.map((call) => call.this)).size], [2, 2]);
 });
 
 test('trust: redials: a new trust anchor applies at once', async (t) => {
