@@ -51,6 +51,8 @@ interface HttpCommon {
 
 /** OpenSSL limits the certificates to 100 KiB in total. Later bytes still reach OpenSSL, but are not recorded. */
 const RECORDED_BYTES_MAX = 160 * 1_024;
+/** Small, because a client that stalls holds its recording until the handshake times out. */
+const GROWTH_FACTOR = 1.125;
 const SECRET_LINES = { client: /^CLIENT_HANDSHAKE_TRAFFIC_SECRET \w+ (\w+)/, server: /^SERVER_HANDSHAKE_TRAFFIC_SECRET \w+ (\w+)/ } as const;
 /** The field `peer` in OpenSSL's encoding of a session (ssl/ssl_asn1.c). */
 const SESSION_PEER_TAG = 0xa3;
@@ -63,7 +65,7 @@ export function recordHandshake(socket: TLSSocket, source: Source, done: (record
 	let secret: Buffer | null = null;
 	const record = (part: Buffer): void => {
 		if (length + part.length > bytes.length && bytes.length < RECORDED_BYTES_MAX) {
-			bytes = Buffer.concat([bytes], Math.min(2 * (length + part.length), RECORDED_BYTES_MAX));
+			bytes = Buffer.concat([bytes], Math.min(Math.ceil(GROWTH_FACTOR * (length + part.length)), RECORDED_BYTES_MAX));
 		}
 		length += part.copy(bytes, length);
 	};
