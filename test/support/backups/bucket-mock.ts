@@ -11,6 +11,8 @@ import type { CertificateFiles } from '../network/test-pki.ts';
 export interface BucketRequest {
 	readonly operation: 'list' | 'get' | 'put' | 'delete' | 'begin' | 'part' | 'complete' | 'abort';
 	readonly method: string;
+	/** The path and the query, as they were sent. */
+	readonly url: string;
 	readonly path: string;
 	readonly key: string;
 	readonly query: URLSearchParams;
@@ -70,8 +72,8 @@ async function readRequest(incoming: IncomingMessage): Promise<BucketRequest> {
 		POST: isUpload ? 'complete' : 'begin',
 		DELETE: isUpload ? 'abort' : 'delete',
 	};
-	const { method = '' } = incoming;
-	return { operation: operations[method] ?? 'get', method, path: pathname, key, query, headers: incoming.headers, body: await buffer(incoming) };
+	const { method = '', url = '' } = incoming;
+	return { operation: operations[method] ?? 'get', method, url, path: pathname, key, query, headers: incoming.headers, body: await buffer(incoming) };
 }
 
 class MemoryBucket {

@@ -9,6 +9,7 @@ import { backoffMs } from '../../../base/duration.ts';
 import type { BackupTargetSettings } from '../../../config/settings/backups.ts';
 import { systemCas } from '../../../net/trust/system-cas.ts';
 import type { BackupEntry, BackupTarget, Content } from '../target.ts';
+import { type ListedObject, listObjects, type PageReader } from './bucket-listing.ts';
 import { type CredentialSource, type Credentials, type Environment, withoutToken } from './credentials.ts';
 import { reasonWithCause, TargetError } from './error.ts';
 import { checkName, isBelow, sortedByName } from './names.ts';
@@ -31,9 +32,10 @@ interface Upload {
 	bytes: number;
 }
 
-/** The private method through which s3mini signs every request. */
+/** The private methods through which s3mini signs every request. */
 interface Signer {
 	_sign(method: string, path: string, query: object, headers: object): Promise<unknown>;
+	_buildCanonicalQueryString(query: object): string;
 }
 
 /** S3 allows 10,000 parts per upload, so this part size limits a backup to about 160 GB. Two parts are in memory at a time. */
@@ -42,6 +44,10 @@ const PARTS_MAX = 10_000;
 const ATTEMPTS = 4;
 const BACKOFF = { firstMs: 500, maxMs: 2_000 };
 const FULL = /InsufficientStorage|StorageFull|QuotaExceeded|no space left/i;
+/** Signature Version 4 requires these characters to be escaped in a query, but s3mini leaves them. */
+const UNESCAPED = /[!'()*]/g;
+/** Request Timeout and Too Many Requests. */
+const TRANSIENT_STATUSES = [408, 429];
 /** Error codes that are retried despite their status 400. They mean that the request body was corrupted or stalled in transit. */
 const TRANSIENT_CODES = ['BadDigest', 'RequestTimeout'];
 /** Error codes for temporary credentials that are no longer valid. The request is retried with new credentials. */
@@ -125,7 +131,7 @@ export class BucketTarget implements BackupTarget {
 
 	async list(folder: string): Promise<readonly BackupEntry[]> {
 		const prefix = this.#prefix + (folder === '' ? '' : `${folder}/`);
-		const found = await this.#withRetries(folder, (client) => client.listObjects('/', prefix));
+		const found = await this.#withRetries(folder, (client) => this.#list(client, prefix));
 		if (found === null) {
 			throw new TargetError('away', `${this.location}: the bucket does not exist`);
 		}
@@ -144,6 +150,10 @@ export class BucketTarget implements BackupTarget {
 		await this.#withRetries(name, (client) =>
 			client.deleteObject(this.#prefix + name).catch((error: unknown) => isNotFound(error) || Promise.reject(error)),
 		);
+	}
+
+	#list(client: S3mini, prefix: string): Promise<readonly ListedObject[] | null> {
+		return listObjects(client as unknown as PageReader, { prefix, location: this.location });
 	}
 
 	async #sendPart(upload: Upload, bytes: Uint8Array): Promise<void> {
@@ -168,7 +178,7 @@ export class BucketTarget implements BackupTarget {
 				await client.completeMultipartUpload(key, id, parts);
 			} catch (error) {
 				// If an earlier attempt succeeded but its response was lost, the retry gets a 404. Check whether the object exists.
-				const found = attempts > 1 && isNotFound(error) ? await client.listObjects('/', key) : null;
+				const found = attempts > 1 && isNotFound(error) ? await this.#list(client, key) : null;
 				if (found?.some(({ Key, Size }) => Key === key && Size === bytes) !== true) {
 					throw error;
 				}
@@ -180,9 +190,12 @@ export class BucketTarget implements BackupTarget {
 		const proxy = proxyOptions(new URL(this.#url), this.#environment);
 		const send: typeof fetch = (input, init) => fetchWithoutRedirects(input, { ...init, ...proxy }, sessionToken);
 		const client = new Client({ endpoint: this.#url, region: this.#region, accessKeyId, secretAccessKey, fetch: send });
+		const signer = client as unknown as Signer;
+		const buildQuery = signer._buildCanonicalQueryString.bind(signer);
+		signer._buildCanonicalQueryString = (query) =>
+			buildQuery(query).replace(UNESCAPED, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`);
 		if (sessionToken !== null) {
 			// s3mini has no option for a session token, and S3 requires the header to be signed, so it cannot be added in `send`.
-			const signer = client as unknown as Signer;
 			const sign = signer._sign.bind(signer);
 			signer._sign = (method, path, query, headers) => sign(method, path, query, { ...headers, 'x-amz-security-token': sessionToken });
 		}
@@ -238,7 +251,7 @@ function isTransient(error: unknown): boolean {
 	if (response === null) {
 		return error instanceof Error && !(error instanceof TargetError);
 	}
-	return response.status === 429 || response.status >= 500 || TRANSIENT_CODES.includes(response.code);
+	return TRANSIENT_STATUSES.includes(response.status) || response.status >= 500 || TRANSIENT_CODES.includes(response.code);
 }
 
 /** True if the object or upload does not exist, but the bucket does. */
