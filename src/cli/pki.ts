@@ -5,7 +5,18 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError } from '../base/exit-codes.ts';
 import { reasonOf } from '../base/reason.ts';
-import { AUTHORITY, noteIssued, REVOCATIONS, readAuthority, readBlock, renew, revokedSerials, serialsOf, validFor } from '../net/tls/authority.ts';
+import {
+	AUTHORITY,
+	noteIssued,
+	REVOCATIONS,
+	readAuthority,
+	readBlock,
+	readSigningAuthority,
+	renew,
+	revokedSerials,
+	serialsOf,
+	validFor,
+} from '../net/tls/authority.ts';
 import { isIssuedBy } from '../net/tls/trusted-issuers.ts';
 import type { CertifiedKey } from '../net/tls/x509-library.ts';
 import { normalizeSerial } from '../net/trust/revocation-list.ts';
@@ -47,7 +58,7 @@ async function init({ directory, name, years }: Extract<PkiArguments, { kind: 'i
 }
 
 async function issue({ directory, use, names, hosts, years }: Extract<PkiArguments, { kind: 'issue' }>): Promise<void> {
-	const authority = withFiles(() => readAuthority(directory));
+	const authority = withFiles(() => readSigningAuthority(directory));
 	refuseExisting(directory, names);
 	const { issueCertificate } = await import('../net/tls/x509-library.ts');
 	const purposes = use === 'member' ? (['server', 'client'] as const) : (['client'] as const);

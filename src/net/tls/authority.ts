@@ -9,6 +9,7 @@ import { BoundedMap } from '../../base/bounded-map.ts';
 import { MILLISECONDS_PER_DAY } from '../../base/duration.ts';
 import { parseObject } from '../../base/json.ts';
 import { normalizeSerial, readRevokedSerials } from '../trust/revocation-list.ts';
+import { requireMatchingKey } from './key-pair.ts';
 import { cleanPem, readPem } from './lenient-pem.ts';
 import { isIssuedBy } from './trusted-issuers.ts';
 import type { CertifiedKey, Validity } from './x509-library.ts';
@@ -36,6 +37,17 @@ export interface Renewal {
 
 export function readAuthority(directory: string): CertifiedKey {
 	return { certificate: readBlock(directory, `${AUTHORITY}.crt`), key: readBlock(directory, `${AUTHORITY}.key`) };
+}
+
+/** Throws if the key is not the CA's, because no member would accept a certificate that it signs. */
+export function readSigningAuthority(directory: string): CertifiedKey {
+	const authority = readAuthority(directory);
+	try {
+		requireMatchingKey({ cert: authority.certificate, key: authority.key });
+	} catch (error) {
+		throw new Error(`${join(directory, `${AUTHORITY}.key`)} is not the key of ${AUTHORITY}.crt`, { cause: error });
+	}
+	return authority;
 }
 
 export function validFor(years: number): Validity {
@@ -95,7 +107,7 @@ export async function revokedSerials(directory: string): Promise<ReadonlySet<str
 
 /** Issues a new certificate for the same name and key. Throws if the old one is revoked or was not issued by this CA. */
 export async function renew(directory: string, certificate: string, { years, hosts }: Renewal = {}): Promise<string> {
-	const authority = readAuthority(directory);
+	const authority = readSigningAuthority(directory);
 	const [root, old] = [new X509Certificate(authority.certificate), new X509Certificate(certificate)];
 	if (!isIssuedBy(old, root)) {
 		throw new Error(`the certificate was not issued by the CA in ${directory}`);

@@ -14,13 +14,14 @@ export interface PemBlock {
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----((?:(?!-----BEGIN)[\s\S])*?)-----END \1-----/g;
 /** Matches a header of the legacy format, such as `DEK-Info: AES-256-CBC,...`. */
-const HEADER = /^[\w-]+:/;
-const LINE_CHARACTERS = 64;
+const HEADER_LINE = /^[^\S\r\n]*[\w-]+:.*/gm;
+const BODY_LINE = /.{1,64}/g;
 
 export function readPem(bytes: Uint8Array): readonly PemBlock[] {
 	const encoding = encodingOf(bytes);
 	// The explanatory text around the blocks can be in any encoding.
-	const text = encoding === 'utf-8' ? Buffer.from(bytes).toString('latin1') : new TextDecoder(encoding).decode(bytes);
+	const text =
+		encoding === 'utf-8' ? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1') : new TextDecoder(encoding).decode(bytes);
 	return [...text.replaceAll('\\r', '').replaceAll('\\n', '\n').matchAll(BLOCK)].map(([, label = '', inner = '']) => blockOf(label, inner));
 }
 
@@ -30,18 +31,14 @@ export function cleanPem(bytes: Buffer): Buffer {
 	return blocks.length === 0 ? bytes : Buffer.from(blocks.map(({ text }) => text).join(''));
 }
 
+/** A CRL can have 250,000 lines, so the body is never split into an array of lines, which would take ten times its size. */
 export function blockOf(label: string, inner: string): PemBlock {
-	const lines = inner.split(/[\r\n]+/).map((line) => line.trim());
-	const headers = lines.filter((line) => HEADER.test(line));
-	const base64 = lines
-		.filter((line) => !HEADER.test(line))
-		.join('')
-		.replace(/\s/g, '');
-	const body = base64.match(new RegExp(`.{1,${LINE_CHARACTERS}}`, 'g')) ?? [];
-	const head = headers.length === 0 ? [] : [...headers, ''];
+	const headers = inner.includes(':') ? (inner.match(HEADER_LINE) ?? []).map((line) => line.trim()) : [];
+	const base64 = (headers.length === 0 ? inner : inner.replace(HEADER_LINE, '')).replace(/\s/g, '');
+	const head = headers.length === 0 ? '' : `${headers.join('\n')}\n\n`;
 	return {
 		label,
-		text: `${[`-----BEGIN ${label}-----`, ...head, ...body, `-----END ${label}-----`].join('\n')}\n`,
+		text: `-----BEGIN ${label}-----\n${head}${base64.replace(BODY_LINE, '$&\n')}-----END ${label}-----\n`,
 		isEncrypted: label === 'ENCRYPTED PRIVATE KEY' || headers.some((line) => line.startsWith('Proc-Type:') && line.includes('ENCRYPTED')),
 	};
 }

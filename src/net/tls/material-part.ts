@@ -60,7 +60,8 @@ export class Part<Value> {
 	}
 }
 
-function stampOfFile(path: string): string {
+/** Changes whenever the file is written or replaced. */
+export function stampOfFile(path: string): string {
 	try {
 		const { ino, size, mtimeMs, ctimeMs } = statSync(path);
 		return `${ino}/${size}/${mtimeMs}/${ctimeMs}`;

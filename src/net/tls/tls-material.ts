@@ -23,11 +23,12 @@ import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { TrustAnchors } from '../trust/anchors.ts';
 import { certificateFromDer } from '../trust/der-certificate.ts';
 import { checkDialedHost, subjectAltNameOf } from '../trust/host-names.ts';
-import { readRevokedSerials } from '../trust/revocation-list.ts';
 import { withSystemCas } from '../trust/system-cas.ts';
 import { NO_ALTERNATIVE_NAME, refusalOfNames, refusalOfSerials, serialsOfChain } from './certificate-rules.ts';
+import { requireMatchingKey } from './key-pair.ts';
 import { cleanPem, type PemBlock, readPem } from './lenient-pem.ts';
 import { Part, TlsFileError } from './material-part.ts';
+import { type Revocations, revocationsIn } from './revocation-file.ts';
 import { TrustedIssuers } from './trusted-issuers.ts';
 
 export interface LoadedTls {
@@ -54,7 +55,7 @@ interface Parts {
 	readonly own: Part<KeyPair & Pick<LoadedTls, 'notAfter' | 'hasAlternativeNames'>>;
 	readonly dialing: Part<KeyPair | null>;
 	readonly authorities: Part<Pick<SecureContextOptions, 'ca'> & Pick<LoadedTls, 'anchors' | 'issuers'>>;
-	readonly revoked: Part<ReadonlySet<string>>;
+	readonly revoked: Part<Revocations>;
 }
 
 /** The first byte of a certificate or key in DER. */
@@ -168,7 +169,7 @@ function openParts(settings: TlsSettings, logger: Logger): Parts {
 			return { ca, anchors: new TrustAnchors(ca), issuers: new TrustedIssuers(certificatesIn(option, trustedCaFile, ca).map(String)) };
 		}),
 		revoked: new Part(`--${prefix === '' ? 'client-' : prefix}crl-file`, [crlFile], (option) =>
-			crlFile === '' ? new Set<string>() : readCrl(option, crlFile, logger),
+			crlFile === '' ? { serials: new Set<string>(), hasTruncatedList: false } : readCrl(option, crlFile, logger),
 		),
 	};
 }
@@ -184,7 +185,7 @@ function combine(settings: TlsSettings, { own, dialing, authorities, revoked }: 
 		// Without a session ID context, OpenSSL may fail the handshake of a client that offers a session.
 		listening: createSecureContext({ ...server, sessionIdContext: 'quorate' }),
 		dial: createSecureContext({ ...(settings.isSelfSigned ? server : withSystemCas(server)), ...dialing.value }),
-		revoked: revoked.value,
+		revoked: revoked.value.serials,
 	};
 }
 
@@ -213,10 +214,11 @@ function readPair(stem: string, { certFile, keyFile }: TlsSettings): KeyPair {
 }
 
 function checkPair(stem: string, settings: TlsSettings, pair: KeyPair): KeyPair {
-	// The empty `ca` keeps Node from loading its bundled CAs.
-	withFileContext(`${stem}cert-file and ${stem}key-file`, settings.certFile, () =>
-		createSecureContext({ ...contextRules(settings), ...pair, ca: [] }),
-	);
+	withFileContext(`${stem}cert-file and ${stem}key-file`, settings.certFile, () => {
+		// The empty `ca` keeps Node from loading its bundled CAs.
+		createSecureContext({ ...contextRules(settings), ...pair, ca: [] });
+		requireMatchingKey(pair);
+	});
 	return pair;
 }
 
@@ -250,15 +252,12 @@ function contentHint(blocks: readonly PemBlock[], bytes: Buffer): string {
 }
 
 /** A truncated list does not make the file unusable, because the complete lists in it must still be enforced. */
-function readCrl(option: string, path: string, logger: Logger): ReadonlySet<string> {
-	const bytes = readBounded(option, path, CRL_BYTES_MAX);
-	const complete = withFileContext(option, path, () => cleanPem(bytes));
-	const serials = withFileContext(option, path, () => readRevokedSerials(complete));
-	const countLists = (pem: Buffer): number => pem.toString('latin1').match(/-----BEGIN (?:X509 )?CRL/g)?.length ?? 0;
-	if (countLists(bytes) > countLists(complete)) {
+function readCrl(option: string, path: string, logger: Logger): Revocations {
+	const revocations = withFileContext(option, path, () => revocationsIn(path, () => readBounded(option, path, CRL_BYTES_MAX)));
+	if (revocations.hasTruncatedList) {
 		logger.log('error', 'ignoring a truncated revocation list; the other lists in the file are enforced', { option, file: path });
 	}
-	return serials;
+	return revocations;
 }
 
 function readOption(option: string, path: string): Buffer {

@@ -25,7 +25,7 @@ async function portSecurity(settings: TlsSettings): Promise<PortSecurity | null>
 	try {
 		const material = await TlsMaterial.open(settings, SILENT);
 		const { revoked } = material.current();
-		const { authorities } = readTrust(settings);
+		const { authorities } = readTrust({ ...settings, crlFile: '' });
 		const own = [settings.certFile, settings.dialCertFile].filter((file) => file !== '');
 		return {
 			kind: 'read',

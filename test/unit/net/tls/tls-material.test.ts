@@ -197,6 +197,18 @@ test('tls: material: a truncated CRL after a complete one is logged', async () =
 	const { logger, lines } = memoryLogger();
 	const [crlFile, list] = [`${pki.crl}.truncated`, readFileSync(pki.crl, 'utf8')];
 	writeFileSync(crlFile, list + list.slice(0, 100));
+	// At startup, a silent check opens the file first.
+	await TlsMaterial.open(settingsOf(own, { crlFile }), memoryLogger().logger);
 	await TlsMaterial.open(settingsOf(own, { crlFile }), logger);
 	assert.match(lines.join(), /^error ignoring a truncated revocation list.*--peer-crl-file/);
+});
+
+test('tls: material: a CRL file that several ports use is parsed once, also after a change', async () => {
+	const { logger } = memoryLogger();
+	const [client, peer] = [await TlsMaterial.open(settingsOf(own, { prefix: '' }), logger), await TlsMaterial.open(settingsOf(own), logger)];
+	const previous = client.current().revoked;
+	assert.equal(peer.current().revoked, previous);
+	await pki.revoke(await pki.issue('later'));
+	assert.notDeepEqual(client.current().revoked, previous);
+	assert.equal(peer.current().revoked, client.current().revoked);
 });
