@@ -14,7 +14,7 @@ import { reasonOf } from '../base/reason.ts';
 import type { Config } from '../config/config.ts';
 import { type Configured, loadConfig } from '../config/load.ts';
 import { hostPortOf } from '../net/bind-url.ts';
-import { requireMatchingKey } from '../net/tls/key-pair.ts';
+import { requireMatchingKey } from '../net/trust/key-pair.ts';
 import { rejectSelfEndpoint } from './address.ts';
 
 export interface ProxySettings {

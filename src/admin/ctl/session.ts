@@ -138,7 +138,7 @@ export class Session {
 		const client = await import('../../clients/library/channel.ts');
 		if (options.tls !== undefined) {
 			const { createSecureContext } = await import('node:tls');
-			const { requireMatchingKey } = await import('../../net/tls/key-pair.ts');
+			const { requireMatchingKey } = await import('../../net/trust/key-pair.ts');
 			try {
 				createSecureContext(options.tls);
 				requireMatchingKey(options.tls);

@@ -1,7 +1,7 @@
 /** Explains what is wrong with the --source flags, before and after an attempt to use them. */
 import { createSecureContext } from 'node:tls';
 import { reasonOf } from '../../base/reason.ts';
-import { requireMatchingKey } from '../../net/tls/key-pair.ts';
+import { requireMatchingKey } from '../../net/trust/key-pair.ts';
 import { type SourceOptions, tlsOf } from './source.ts';
 
 type GivenSource = Pick<SourceOptions, 'endpoints' | 'credentials'>;

@@ -31,19 +31,19 @@ async function stderrOf(...argv: readonly string[]): Promise<string> {
 	return (await run(command, args)).stderr;
 }
 
-test('tls: key pair: a key of another type is refused at startup', async () => {
+test('trust: key pair: a key of another type is refused at startup', async () => {
 	await assert.rejects(TlsMaterial.open(configOf(peerFlags(MIXED)).peerTls, SILENT), {
 		reason: 'bad_config',
 		message: `--peer-cert-file and --peer-key-file: cannot use ${MIXED.cert}: ${MISMATCH}`,
 	});
 });
 
-test('tls: key pair: a key of another type is refused in the pair for dialing', async () => {
+test('trust: key pair: a key of another type is refused in the pair for dialing', async () => {
 	const flags = [...peerFlags(filesOf(RSA)), `--peer-client-cert-file=${MIXED.cert}`, `--peer-client-key-file=${MIXED.key}`];
 	await assert.rejects(TlsMaterial.open(configOf(flags).peerTls, SILENT), /--peer-client-key-file: .* does not match/);
 });
 
-test('tls: key pair: during a change of the key type, the previous pair stays in use until both files have changed', async () => {
+test('trust: key pair: during a change of the key type, the previous pair stays in use until both files have changed', async () => {
 	const files = filesOf(RSA);
 	const material = await TlsMaterial.open(configOf(peerFlags(files)).peerTls, SILENT);
 	const previous = material.current();
@@ -53,23 +53,23 @@ test('tls: key pair: during a change of the key type, the previous pair stays in
 	assert.ok(material.current() !== previous && !material.status().some(({ isUnusable }) => isUnusable));
 });
 
-test('tls: key pair: ctl refuses a key of another type', async () => {
+test('trust: key pair: ctl refuses a key of another type', async () => {
 	const stderr = await stderrOf('ctl', `--endpoints=${ENDPOINT}`, `--cert=${MIXED.cert}`, `--key=${MIXED.key}`, 'get', 'key');
 	assert.match(stderr, new RegExp(`invalid --cert, --key or --cacert: ${MISMATCH}`));
 });
 
-test('tls: key pair: discovery refuses a key of another type', () => {
+test('trust: key pair: discovery refuses a key of another type', () => {
 	const flags = ['--discovery-token=token', '--discovery-endpoints=https://127.0.0.1:1', `--discovery-cert=${MIXED.cert}`];
 	const { discovery } = configOf([...flags, `--discovery-key=${MIXED.key}`]);
 	assert.throws(() => new V3Registry(discovery), { reason: 'bad_config', message: `--discovery-cert and --discovery-key: ${MISMATCH}` });
 });
 
-test('tls: key pair: a migration refuses a key of another type', () => {
+test('trust: key pair: a migration refuses a key of another type', () => {
 	const credentials = { ...pemOf(ECDSA), key: pemOf(RSA).key, user: '', password: '' };
 	assert.match(problemOfSource({ endpoints: ['https://127.0.0.1:1'], credentials }) ?? '', new RegExp(MISMATCH));
 });
 
-test("tls: key pair: a CA signs nothing with a key that is not the CA's", async () => {
+test("trust: key pair: a CA signs nothing with a key that is not the CA's", async () => {
 	const directory = makeTempDirectory('key-pair');
 	copyFileSync(write(root.pem), join(directory, 'ca.crt'));
 	copyFileSync(MIXED.key, join(directory, 'ca.key'));
