@@ -7,7 +7,6 @@ import { type Member, startMember, startNewEtcd } from '../support/members/membe
 /** The entries `ids`, `raft-place` and `gateway-error-fields`. */
 const IGNORED_FIELDS = ['cluster_id', 'member_id', 'raft_term', 'error'];
 const KEY = 'YQ==';
-const KEYS_ONLY = { key: KEY, keys_only: true };
 
 /** A request without a body is a GET. */
 type Request = readonly [path: string, body?: object];
@@ -27,11 +26,6 @@ const CASES: Readonly<Record<string, readonly Request[]>> = {
 	'sort-option': [
 		['kv/range', { key: KEY, sort_order: 7 }],
 		['kv/txn', { success: [{ request_range: { key: KEY, sort_target: 7 } }] }],
-	],
-	'keys-only-lease': [
-		['kv/range', KEYS_ONLY],
-		['kv/range', { ...KEYS_ONLY, sort_target: 'VALUE' }],
-		['kv/txn', { success: [{ request_range: KEYS_ONLY }, { request_range: { key: KEY } }] }],
 	],
 };
 

@@ -92,7 +92,7 @@ export class MeasuredRange {
 		let { bytes } = row;
 		let cost = 0;
 		if (this.#operation.keysOnly) {
-			const kv = encodeKeyOnly(this.#operation, row);
+			const kv = encodeKeyOnly(row);
 			this.#list?.pushBytes(kv);
 			bytes = kv.length;
 			cost = 1 + (bytes >>> COST_BYTES_SHIFT);

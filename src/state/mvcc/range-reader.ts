@@ -109,7 +109,7 @@ export class RangeReader {
 	/** Reads the next page, at a cost of about `costMax`. Returns true when the read is complete. */
 	step(view: ReadView, costMax: number, take: TakeKeyValue): boolean {
 		return this.stepRows(view, costMax, (row) => {
-			const kv = this.#operation.keysOnly ? encodeKeyOnly(this.#operation, row) : (row.body ?? peekBodyAt(view, row.main, row.sub));
+			const kv = this.#operation.keysOnly ? encodeKeyOnly(row) : (row.body ?? peekBodyAt(view, row.main, row.sub));
 			take(kv);
 			return this.#operation.keysOnly ? 1 + (kv.length >>> COST_BYTES_SHIFT) : costOf(kv);
 		});
@@ -173,12 +173,12 @@ export class RangeReader {
 				return 1;
 			}
 			this.#count++;
-			const { main, sub, create, version } = record;
+			const { main, sub, create, version, lease } = record;
 			if (this.#found >= this.#rowsMax || !this.#passes(main, create)) {
 				return 1;
 			}
 			const bytes = record.valueBytes === UNKNOWN_BYTES ? UNKNOWN_BYTES : latestKeyValueSize(key, record);
-			return 1 + this.#add(view, { main, sub, create, version, bytes, key, body: null }, take);
+			return 1 + this.#add(view, { main, sub, create, version, lease, bytes, key, body: null }, take);
 		}
 		const visible = findVisible(view, record, this.revision, this.#changes);
 		if (visible === null) {
@@ -190,11 +190,11 @@ export class RangeReader {
 		}
 		const { main, sub } = visible;
 		if (!this.#filtered && this.#sorted === null && !this.#operation.keysOnly) {
-			return COST_OLD + this.#add(view, { main, sub, create: 0, version: 0, bytes: UNKNOWN_BYTES, key, body: null }, take);
+			return COST_OLD + this.#add(view, { main, sub, create: 0, version: 0, lease: 0n, bytes: UNKNOWN_BYTES, key, body: null }, take);
 		}
 		const body = peekBodyAt(view, main, sub);
-		const { createRevision: create, version } = decodeKeyValue(body);
-		const row = { main, sub, create, version, bytes: body.length, key, body };
+		const { createRevision: create, version, lease } = decodeKeyValue(body);
+		const row = { main, sub, create, version, lease, bytes: body.length, key, body };
 		return COST_OLD + costOf(body) + (this.#passes(main, create) ? this.#add(view, row, take) : 0);
 	}
 
@@ -206,7 +206,8 @@ export class RangeReader {
 			return limit > 0 && this.#found > limit ? 0 : take(row);
 		}
 		const body = sortTarget === SORT_TARGET.value ? copyBytes(row.body ?? peekBodyAt(view, row.main, row.sub)) : null;
-		this.#sorted.add({ ...row, bytes: body?.length ?? row.bytes, key: keysOnly ? copyBytes(row.key) : EMPTY_BYTES, body });
+		const key = keysOnly ? copyBytes(row.key) : EMPTY_BYTES;
+		this.#sorted.add({ ...row, lease: keysOnly ? row.lease : 0n, bytes: body?.length ?? row.bytes, key, body });
 		return 1 + costOf(body);
 	}
 
@@ -239,9 +240,8 @@ export class RangeReader {
 	}
 }
 
-/** Encodes a keys-only result. As in etcd 3.7, the lease is omitted too, unless the range is sorted by value. */
-export function encodeKeyOnly({ sortTarget }: RangeOperation, { key, create, main, version, body }: Row): KeyValueBytes {
-	const lease = sortTarget === SORT_TARGET.value && body !== null ? decodeKeyValue(body).lease : 0n;
+/** Encodes a keys-only result. It includes the lease, as in etcd 3.6 and earlier, because Vitess recognizes its locks by that field. */
+export function encodeKeyOnly({ key, create, main, version, lease }: Row): KeyValueBytes {
 	const kv: KeyValue = { key, createRevision: create, modRevision: main, version, value: EMPTY_BYTES, lease };
 	const bytes = arena.takeToFill(keyValueSize(kv));
 	writeKeyValue(bytes, 0, kv);

@@ -17,6 +17,8 @@ export interface Row {
 	/** These two may be 0 if the request is neither filtered, sorted nor keys-only. */
 	readonly create: number;
 	readonly version: number;
+	/** May be 0 unless the request is keys-only. */
+	readonly lease: bigint;
 	/** The size of the encoded key-value, or UNKNOWN_BYTES. */
 	readonly bytes: number;
 	/** May be empty unless the request is keys-only. */
@@ -44,6 +46,7 @@ const RUN_BYTES = 4 * 2 ** 20;
 const NUMBERS_PER_ROW = 6;
 /** The numbers of a packed row, and the length of its key. */
 const PACKED_ROW_BYTES = NUMBERS_PER_ROW * Float64Array.BYTES_PER_ELEMENT + Uint32Array.BYTES_PER_ELEMENT;
+const LEASE_BYTES = BigInt64Array.BYTES_PER_ELEMENT;
 /** An estimate of the memory that a row takes. */
 const ROW_BYTES = 200;
 
@@ -112,7 +115,8 @@ export class SortedRows {
 		if (2 * rows.length <= RUN_ROWS && 2 * this.#gatheredBytes <= RUN_BYTES) {
 			return;
 		}
-		this.#packedBytes += Math.max(...rows.map(bytesOf)) + rows.reduce((sum, { key }) => sum + PACKED_ROW_BYTES + key.length, 0);
+		const rowBytes = PACKED_ROW_BYTES + (hasLeases(rows) ? LEASE_BYTES : 0);
+		this.#packedBytes += Math.max(...rows.map(bytesOf)) + rows.reduce((sum, { key }) => sum + rowBytes + key.length, 0);
 		this.#runs.push({ head: rows.shift() as Ranked, rest: packRows(rows) });
 		this.#gathered = [];
 		this.#gatheredBytes = 0;
@@ -169,15 +173,21 @@ function packRows(rows: readonly Ranked[]): Iterator<Ranked, void> {
 		keys.push(key);
 	});
 	keys.pack();
-	return unpackRows(numbers, keys[Symbol.iterator]());
+	const leases = hasLeases(rows) ? BigInt64Array.from(rows, ({ lease }) => lease) : null;
+	return unpackRows(numbers, leases, keys[Symbol.iterator]());
 }
 
-function* unpackRows(numbers: Float64Array, keys: Iterator<Uint8Array, void>): Generator<Ranked, void> {
+function* unpackRows(numbers: Float64Array, leases: BigInt64Array | null, keys: Iterator<Uint8Array, void>): Generator<Ranked, void> {
 	for (let lo = 0; lo < numbers.length; lo += NUMBERS_PER_ROW) {
 		const [main = 0, sub = 0, create = 0, version = 0, bytes = 0, at = 0] = numbers.subarray(lo, lo + NUMBERS_PER_ROW);
 		const key = keys.next().value as Uint8Array;
-		yield { main, sub, create, version, bytes, key, body: null, at, value: EMPTY_BYTES };
+		const lease = leases?.[lo / NUMBERS_PER_ROW] ?? 0n;
+		yield { main, sub, create, version, lease, bytes, key, body: null, at, value: EMPTY_BYTES };
 	}
+}
+
+function hasLeases(rows: readonly Row[]): boolean {
+	return rows.some(({ lease }) => lease !== 0n);
 }
 
 function bytesOf({ key, body }: Row): number {

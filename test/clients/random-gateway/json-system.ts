@@ -5,7 +5,7 @@
 import Long from 'long';
 import type { SeededRandom } from '../../../src/base/random.ts';
 import type { Request } from '../random-v3/requests.ts';
-import { IGNORED_FIELDS, toMessage, usesKeysOnly } from '../random-v3/system.ts';
+import { IGNORED_FIELDS, toMessage } from '../random-v3/system.ts';
 
 const PATHS: { readonly [K in Request['kind']]: string } = {
 	range: 'kv/range',
@@ -118,7 +118,7 @@ export class JsonSystem {
 }
 
 function comparableValue(request: Request, key: string, value: unknown): unknown {
-	if (IGNORED_FIELDS.has(key) || (key === 'lease' && usesKeysOnly(request))) {
+	if (IGNORED_FIELDS.has(key)) {
 		return undefined;
 	}
 	if (request.kind === 'lease_time_to_live' && key === 'TTL' && value !== '-1') {

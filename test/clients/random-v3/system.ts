@@ -76,7 +76,7 @@ export function responseText(request: Request, response: PlainObject): string {
 }
 
 function comparableValue(request: Request, key: string, value: unknown): unknown {
-	if (IGNORED_FIELDS.has(key) || (key === 'lease' && usesKeysOnly(request))) {
+	if (IGNORED_FIELDS.has(key)) {
 		return undefined;
 	}
 	if (Long.isLong(value)) {
@@ -88,14 +88,6 @@ function comparableValue(request: Request, key: string, value: unknown): unknown
 	}
 	// etcd lists the keys of a lease in random order (known-differences.md, `lease-keys`).
 	return request.kind === 'lease_time_to_live' && key === 'keys' && Array.isArray(value) ? value.map((each) => JSON.stringify(each)).sort() : value;
-}
-
-/** Since etcd 3.7, keys_only also omits the lease (known-differences.md, `keys-only-lease`). */
-export function usesKeysOnly(request: Request): boolean {
-	if (request.kind === 'txn') {
-		return [...request.success, ...request.failure].some(usesKeysOnly);
-	}
-	return request.kind === 'range' && request.keysOnly;
 }
 
 export function toMessage(request: Request, at: number): PlainObject {
