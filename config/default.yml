@@ -292,7 +292,8 @@ warning-apply-duration: "100ms"
 # Serve profiles of every thread (.cpuprofile, .heapsnapshot) under /debug/pprof/ on the client URLs.
 enable-pprof: false
 
-# etcd's feature gates: Name=true,Name=false. Only InitialCorruptCheck has an effect. The others log a warning.
+# etcd's feature gates: Name=true,Name=false. Only InitialCorruptCheck has an effect. The others log a warning. The flag
+# can be repeated.
 feature-gates: ""
 
 # Minimum interval between pings from a gRPC client. Clients that ping more often are disconnected (too_many_pings).

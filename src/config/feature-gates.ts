@@ -48,7 +48,20 @@ export function featuresOf(config: Pick<Config, 'compactHashCheckTime' | 'initia
 type Read = { readonly gates: ReadonlyMap<string, boolean> } | { readonly rule: string };
 
 export function brokenGates(values: Values): BrokenRule | null {
-	const read = readGates(values['feature-gates']);
+	return checkGates(values['feature-gates']);
+}
+
+/**
+ * Combines the values of a repeated --feature-gates, as etcd does: the later value overrides only the gates that it names. If the combination is
+ * invalid, the later value stands alone. Releases up to 0.8.0 ignored the earlier value, so a member with such a command line must still start.
+ */
+export function joinGates({ earlier, later }: { readonly earlier: string; readonly later: string }): string {
+	const joined = [...splitList(earlier), ...splitList(later)].join(',');
+	return checkGates(joined) === null ? joined : later;
+}
+
+function checkGates(text: string): BrokenRule | null {
+	const read = readGates(text);
 	if ('rule' in read) {
 		return { option: 'feature-gates', rule: read.rule };
 	}

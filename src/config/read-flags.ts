@@ -1,6 +1,7 @@
 /** Parses the server's command line like Go's flag package: --name value or --name=value, with one or two dashes. */
 import { type FlagTable, parseArguments, type SyntaxProblem } from '../base/arguments/parse.ts';
 import { suggestion } from '../base/arguments/suggestions.ts';
+import { joinGates } from './feature-gates.ts';
 import { type ForeignOption, foreignOption } from './options/foreign.ts';
 import { ALL_NAMES, currentName, isOptionName, type OptionName, optionSpec } from './options/table.ts';
 import { badFlag, type ForeignSetting, good, type Result, type Setting, type Settings } from './setting.ts';
@@ -14,7 +15,7 @@ const TABLE: FlagTable<OptionName | ForeignOption> = {
 	isBoolean: (row) => (typeof row === 'string' ? optionSpec(row).type === 'boolean' : row.boolean),
 };
 
-/** `argv` excludes the program name. If a flag is repeated, the last value wins, as in Go. */
+/** `argv` excludes the program name. If a flag is repeated, the last value wins, as in etcd. Only --feature-gates accumulates. */
 export function readFlags(argv: readonly string[]): Result<Settings> {
 	const { flags, args, problem } = parseArguments(argv, 'go', TABLE);
 	const [arg] = args;
@@ -33,7 +34,8 @@ export function readFlags(argv: readonly string[]): Result<Settings> {
 	for (const { row, name, text } of flags) {
 		const label = `--${name}`;
 		if (typeof row === 'string') {
-			own.set(row, { name: row, text, label });
+			const earlier = row === 'feature-gates' ? own.get(row)?.text : undefined;
+			own.set(row, { name: row, text: earlier === undefined ? text : joinGates({ earlier, later: text }), label });
 		} else {
 			foreign.set(row.name, { option: row, text, label });
 		}

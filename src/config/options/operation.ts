@@ -25,7 +25,7 @@ export const OPERATION_OPTIONS = {
 	'feature-gates': {
 		type: 'text',
 		default: '',
-		help: "etcd's feature gates: Name=true,Name=false. Only InitialCorruptCheck has an effect. The others log a warning.",
+		help: "etcd's feature gates: Name=true,Name=false. Only InitialCorruptCheck has an effect. The others log a warning. The flag can be repeated.",
 	},
 	'grpc-keepalive-min-time': {
 		type: 'duration',

@@ -166,3 +166,16 @@ test('config: etcd values: --initial-cluster may use a host name that resolves t
 	const failing = { attempts: 1, addressesOf: () => Promise.reject(new Error('ENOTFOUND')) };
 	await assert.rejects(checkOwnPeerUrls(config, failing), { reason: 'bad_config', message: /cannot be resolved: ENOTFOUND/ });
 });
+
+function checksAtStart(...gates: readonly string[]): boolean {
+	return served(gates.map((each) => `--feature-gates=${each}`)).config.initialCorruptCheck;
+}
+
+test('config: etcd values: a repeated --feature-gates overrides only the gates that it names', () => {
+	assert.equal(checksAtStart('InitialCorruptCheck=true', 'LeaseCheckpoint=true', '', 'LeaseCheckpointPersist=true'), true);
+	assert.equal(checksAtStart('InitialCorruptCheck=true', 'InitialCorruptCheck=false'), false);
+});
+
+test('config: etcd values: an invalid --feature-gates that a later one replaced in earlier releases does not prevent a start', () => {
+	assert.equal(checksAtStart('Unknown=true', 'InitialCorruptCheck=true'), true);
+});
