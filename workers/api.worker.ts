@@ -73,8 +73,8 @@ export const open: OpenActor<'api'> = async (thread) => {
 		actor.close();
 	};
 	const metrics = () => [...features.metrics(), ...poolMetrics(pools)];
-	const { accept, leave, stopAccepting } = features;
-	return { actor, facts: null, afterIteration: null, metrics, accept, leave, stopAccepting, close };
+	const { accept, leave, stopAccepting, finishCalls } = features;
+	return { actor, facts: null, afterIteration: null, metrics, accept, leave, stopAccepting, finishCalls, close };
 };
 
 /** The code of backups and of StatefulSets is loaded only if they are configured. */
@@ -122,6 +122,7 @@ async function openFeatures(context: ApiContext) {
 			dashboard.close();
 			frontEnd?.stopAccepting();
 		},
+		finishCalls: async () => frontEnd?.finishCalls(),
 		close: async (): Promise<void> => {
 			reconciler?.close();
 			backups?.manager?.close();

@@ -34,6 +34,8 @@ export type LifecycleStep =
 	| { readonly kind: 'stop_accepting' }
 	/** Completes once the pod of a StatefulSet may stop (services/statefulset/departure.ts). */
 	| { readonly kind: 'leave' }
+	/** Completes once the unary calls that clients sent before they learned of the shutdown have their responses. */
+	| { readonly kind: 'finish_calls' }
 	| { readonly kind: 'drain' }
 	| { readonly kind: 'close' };
 

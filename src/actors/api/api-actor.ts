@@ -187,6 +187,14 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		return this.#status.onLeaderless(listener);
 	}
 
+	awaitLeader(bytes: number, done: (code: number) => void): void {
+		if (this.isStopping) {
+			done(CODES.stopped.code);
+		} else {
+			this.#status.awaitLeader(bytes, done);
+		}
+	}
+
 	propose(kind: CommandKind, body: Uint8Array, done: ProposalDone, identity: Identity = ANONYMOUS): void {
 		this.#propose({ kind, body, deadline: this.#admission.deadline, done, isEarlyAck: false, identity });
 	}
@@ -415,6 +423,8 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		}
 		if (this.#admission.isDrainExpired) {
 			this.#failOutstanding();
+		} else if (this.isStopping && !this.#status.hasLeader && !this.#status.isLeaderExpected) {
+			this.#proposals.failParked(CODES.stopped.code);
 		}
 	}
 
@@ -438,7 +448,8 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 
 	drain(): void {
 		if (this.#admission.drain()) {
-			this.#proposals.failParked(CODES.stopped.code);
+			// etcd's client resumes a watch on another member after this error, but not after `no leader`.
+			this.#status.endWaits(CODES.stopped.code);
 			this.watches.endAll(CODES.stopped.code);
 			this.v2Watches.endAll();
 		}
@@ -556,6 +567,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 			// This member may have campaigned during a connection reset, and returned to the same leader.
 			this.#proposals.resendAll();
 			this.#retry();
+			this.#status.endWaits(CODES.ok.code);
 		}
 	}
 

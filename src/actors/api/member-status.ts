@@ -1,6 +1,6 @@
 /**
  * An API worker's view of its member: the current leader, whether the member is a learner, and whether it has published its name and client URLs and
- * is serving. Also notifies listeners when there has been no leader for too long.
+ * is serving. Also notifies listeners when there has been no leader for too long, and delays calls that require a leader during an election.
  */
 import { NO_MEMBER, type RequestId, type Term } from '../../base/brand.ts';
 import { CODES } from '../../base/error-codes.ts';
@@ -10,6 +10,9 @@ import type { RoleChanged } from '../../protocol/messages.ts';
 import { encodePublish, type PublishBody } from '../../state/members/commands.ts';
 
 const ATTEMPTS_REMEMBERED_MAX = 1_024;
+/** The limit on the size of the calls that wait for a leader. A smaller call counts as WAITER_BYTES, which also limits their number. */
+const WAITING_BYTES_MAX = 16 * 2 ** 20;
+const WAITER_BYTES = 512;
 
 export interface MemberStatusOptions {
 	/** Three election timeouts. */
@@ -24,6 +27,8 @@ export class MemberStatus {
 	isLearner = false;
 	readonly #options: MemberStatusOptions;
 	readonly #leaderlessListeners = new Set<() => void>();
+	#waiters: ((code: number) => void)[] = [];
+	#waitingBytes = 0;
 	#view: LeaderView = { role: 'follower', term: 0 as Term, leader: NO_MEMBER };
 	#isServing = false;
 	#ticksWithoutLeader = 0;
@@ -46,6 +51,11 @@ export class MemberStatus {
 		return this.#view.leader !== NO_MEMBER;
 	}
 
+	/** True during the first election timeout without a leader. A leadership transfer or a failover normally ends well within that time. */
+	get isLeaderExpected(): boolean {
+		return !this.hasLeader && this.#ticksWithoutLeader <= this.#options.leaderlessTicks / 3;
+	}
+
 	get isServing(): boolean {
 		return this.#isServing;
 	}
@@ -57,7 +67,29 @@ export class MemberStatus {
 		}
 		this.#view = { role, term, leader };
 		if (this.hasLeader) {
+			this.#ticksWithoutLeader = 0;
 			this.#maybeServe();
+		}
+	}
+
+	/** Delays a call of this size while a leader is expected. `done` receives 0 if a leader is known, and otherwise an error code. */
+	awaitLeader(bytes: number, done: (code: number) => void): void {
+		const counted = Math.max(bytes, WAITER_BYTES);
+		if (this.isLeaderExpected && this.#waitingBytes + counted <= WAITING_BYTES_MAX) {
+			this.#waitingBytes += counted;
+			this.#waiters.push(done);
+		} else {
+			done(this.hasLeader ? CODES.ok.code : CODES.no_leader.code);
+		}
+	}
+
+	/** Calls everything that waits in `awaitLeader` with `code`. */
+	endWaits(code: number): void {
+		const waiters = this.#waiters;
+		this.#waiters = [];
+		this.#waitingBytes = 0;
+		for (const done of waiters) {
+			done(code);
 		}
 	}
 
@@ -91,6 +123,9 @@ export class MemberStatus {
 	tick(): void {
 		this.#ticksOfLeader = this.hasLeader ? this.#ticksOfLeader + 1 : 0;
 		this.#ticksWithoutLeader = this.hasLeader ? 0 : this.#ticksWithoutLeader + 1;
+		if (!this.hasLeader && !this.isLeaderExpected) {
+			this.endWaits(CODES.no_leader.code);
+		}
 		if (this.#ticksWithoutLeader >= this.#options.leaderlessTicks) {
 			const listeners = [...this.#leaderlessListeners];
 			this.#leaderlessListeners.clear();

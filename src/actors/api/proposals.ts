@@ -187,7 +187,7 @@ export class PendingProposals {
 		}
 	}
 
-	/** Called on shutdown. Parked proposals are waiting for a leader, so they are not in any log. */
+	/** Called on shutdown, if no leader is expected. Parked proposals are waiting for a leader, so they are not in any log. */
 	failParked(code: number): void {
 		this.waiting.failAll(code);
 		const parked = this.#parked;

@@ -103,6 +103,11 @@ export interface ApiWorker {
 	readonly isReadReplica: boolean;
 	/** Calls `listener` once, after three election timeouts without a known leader. Returns a function that removes the listener. */
 	onLeaderless(listener: () => void): () => void;
+	/**
+	 * Delays a call of this size until a leader is known, and then calls `done` with 0. Once the member has had no leader for one election timeout, or
+	 * if it is stopping or too many calls wait, `done` receives an error code instead, possibly at once.
+	 */
+	awaitLeader(bytes: number, done: (code: number) => void): void;
 	readonly watches: Watches;
 	readonly v2Watches: V2Watches;
 	/** The requests in flight, as a fraction of the admission limit (0 to 1). */

@@ -53,6 +53,8 @@ export interface OpenedActor {
 	readonly stopAccepting: (() => void) | null;
 	/** See the `leave` step in protocol/control-messages.ts. */
 	readonly leave?: () => Promise<void>;
+	/** See the `finish_calls` step in protocol/control-messages.ts. */
+	readonly finishCalls?: () => Promise<void>;
 	/** The metrics of the actor and its adapters. Called between iterations. */
 	readonly metrics?: () => readonly Metric[];
 	/** Resolves when all resources of the actor's adapters are closed. */
@@ -138,6 +140,9 @@ class ActorThread {
 				return null;
 			case 'leave':
 				await this.#opened.get(addressKey(request.address))?.leave?.();
+				return null;
+			case 'finish_calls':
+				await this.#opened.get(addressKey(request.address))?.finishCalls?.();
 				return null;
 			case 'drain':
 				return new Promise((done) => this.#host.drain(request.address, () => done(null)));

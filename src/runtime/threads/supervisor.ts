@@ -121,7 +121,9 @@ export class Supervisor {
 			await this.#each('api', { kind: 'leave' });
 			this.#restartWatchdog();
 		}
-		await withTimeout(LEADER_TRANSFER_MILLISECONDS, this.#each('raft', { kind: 'drain' }));
+		// A draining API worker rejects requests, and clients do not retry a rejected write. The requests that are on their way must be served first.
+		const steps = [this.#each('raft', { kind: 'drain' }), this.#each('api', { kind: 'finish_calls' })];
+		await withTimeout(LEADER_TRANSFER_MILLISECONDS, Promise.all(steps));
 		// Any requests that are still pending at the timeout are abandoned, so their clients do not learn the outcome.
 		await withTimeout(DRAIN_MILLISECONDS, this.#each('api', { kind: 'drain' }));
 		for (const role of CLOSE_ORDER) {

@@ -10,6 +10,7 @@ import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { RpcCall, RpcMethod, RpcPeer, RpcStream, RpcStreamEvents, StreamMethod } from '../../protocol/interfaces/rpc-engine.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import { list } from '../../state/members/table.ts';
+import { refuseAsLearner, refuseStreamAsLearner } from '../grpc/learner-refusal.ts';
 import { failWithCode, refuseStream } from '../grpc/service-context.ts';
 import { RPCS, type RpcPath, type RpcRow } from '../rpc-table.ts';
 import type { TenantGate } from '../tenants/tenant-gate.ts';
@@ -54,16 +55,19 @@ export class Gate {
 	unary(method: ServedUnary): GatedUnary {
 		const { path, access } = this.#checks;
 		const { audit } = access;
-		const enter: GatedUnary = (request, call, identity) => {
-			if (this.#isLeaderless && this.#requiresLeader(call)) {
-				failWithCode(call, CODES.no_leader.code);
-				return;
-			}
+		const serve: GatedUnary = (request, call, identity) => {
 			const admitted = (found: Identity): void => {
 				const audited = audit === null ? call : new AuditedCall(audit, { path, request, found, from: call.remoteAddress }, call);
 				method.handle(request, audited, found);
 			};
 			this.#checks.admit({ request, peer: call, identity }, { admitted, refused: ({ grpc, text }) => call.fail(grpc, text) });
+		};
+		const enter: GatedUnary = (request, call, identity) => {
+			if (this.#isLeaderless && this.#requiresLeader(call)) {
+				this.#worker.awaitLeader(request.length, (code) => (code === CODES.ok.code ? serve(request, call, identity) : failWithCode(call, code)));
+			} else {
+				serve(request, call, identity);
+			}
 		};
 		return (request, call, identity) => {
 			if (this.#isStalled) {
@@ -71,28 +75,34 @@ export class Gate {
 			} else if (this.#meetsVoterRule) {
 				enter(request, call, identity);
 			} else {
-				checkIsVoter(this.#worker, (hasVote) => (hasVote ? enter(request, call, identity) : failWithCode(call, CODES.not_for_learner.code)));
+				checkIsVoter(this.#worker, (hasVote) => (hasVote ? enter(request, call, identity) : refuseAsLearner(call)));
 			}
 		};
 	}
 
 	#stream(method: ServedStream | ServedBidi): StreamMethod {
-		const enter = (stream: RpcStream): RpcStreamEvents => {
-			const requiresLeader = this.#requiresLeader(stream);
-			if (requiresLeader && this.#isLeaderless) {
-				return refuseStream(stream, CODES.no_leader.code);
-			}
+		const serve = (stream: RpcStream): RpcStreamEvents => {
 			const gated =
 				method.shape === 'bidi'
 					? new BidiStream(this.#checks, stream, method, this.#keyWorker)
 					: new SingleRequestStream(this.#checks, stream, method);
-			if (requiresLeader) {
+			if (this.#requiresLeader(stream)) {
 				gated.requireLeader(this.#worker);
 			}
 			if (gated instanceof BidiStream) {
 				gated.start();
 			}
 			return gated;
+		};
+		const enter = (stream: RpcStream): RpcStreamEvents => {
+			if (!this.#isLeaderless || !this.#requiresLeader(stream)) {
+				return serve(stream);
+			}
+			return openDeferred<number>(
+				stream,
+				(done) => this.#worker.awaitLeader(0, done),
+				(deferred, code) => (code === CODES.ok.code ? serve(deferred) : refuseStream(deferred, code)),
+			);
 		};
 		const open = (stream: RpcStream): RpcStreamEvents => {
 			if (this.#isStalled) {
@@ -104,7 +114,7 @@ export class Gate {
 			return openDeferred<boolean>(
 				stream,
 				(done) => checkIsVoter(this.#worker, done),
-				(deferred, hasVote) => (hasVote ? enter(deferred) : refuseStream(deferred, CODES.not_for_learner.code)),
+				(deferred, hasVote) => (hasVote ? enter(deferred) : refuseStreamAsLearner(deferred)),
 			);
 		};
 		return { shape: 'stream', open };
@@ -124,7 +134,10 @@ export class Gate {
 		return this.#worker.leaderView.leader === NO_MEMBER;
 	}
 
-	/** True if the client sent `hasleader: true`, which asks the server to fail the call rather than wait for a leader. */
+	/**
+	 * True if the client sent `hasleader: true`, which asks the server to fail the call if it is cut off from its cluster. The call still waits for an
+	 * ordinary election, because etcd's client does not retry a watch or a write after `no leader`.
+	 */
 	#requiresLeader(peer: RpcPeer): boolean {
 		return this.#row.forLeaderless !== true && peer.metadata('hasleader') === 'true';
 	}

@@ -21,6 +21,7 @@ import { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import { failForTenant } from '../tenants/refusals.ts';
 import { ADMITTED } from '../tenants/tenant-gate.ts';
 import { type AdmissionContext, admitRead, passesGuard, runFairly, type Sender } from './admission.ts';
+import { refuseAsLearner } from './learner-refusal.ts';
 import type { RangeContext } from './paged-read.ts';
 import { QuotaGate } from './quota-gate.ts';
 import { isGet, sendFoundKey, serveRange, serveResponse } from './range-call.ts';
@@ -69,9 +70,7 @@ function range(context: KvContext, request: Uint8Array, call: RpcCall, identity:
 	if (operation === null) {
 		failMalformed(call);
 	} else if (context.worker.isLearner && !context.worker.isReadReplica && !operation.serializable) {
-		checkIsVoter(context.worker, (hasVote) =>
-			hasVote ? checkedRange(context, operation, call, identity) : failWithCode(call, CODES.not_for_learner.code),
-		);
+		checkIsVoter(context.worker, (hasVote) => (hasVote ? checkedRange(context, operation, call, identity) : refuseAsLearner(call)));
 	} else {
 		checkedRange(context, operation, call, identity);
 	}

@@ -98,7 +98,7 @@ export function endWithCode(stream: RpcStream, code: number): void {
 }
 
 const NOTHING = (): void => {};
-const ENDED_STREAM: RpcStreamEvents = { message: NOTHING, halfClosed: NOTHING, drained: NOTHING, canceled: NOTHING };
+export const ENDED_STREAM: RpcStreamEvents = { message: NOTHING, halfClosed: NOTHING, drained: NOTHING, canceled: NOTHING };
 
 /** Rejects a stream that is being opened. */
 export function refuseStream(stream: RpcStream, code: number): RpcStreamEvents {

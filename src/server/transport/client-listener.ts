@@ -30,6 +30,8 @@ export interface ClientListeners {
 	readonly bound: readonly ListenerOptions[];
 	/** Rejects new connections, and new calls on existing ones. Calls in flight continue. */
 	stopAccepting(): void;
+	/** Resolves once no more gRPC calls can arrive, and all unary calls have their responses. Must follow `stopAccepting`. */
+	finishCalls(): Promise<void>;
 	/** Closes the remaining connections after a bounded grace period. */
 	close(): Promise<void>;
 }
@@ -79,7 +81,7 @@ export async function openClientListeners(options: ClientListenersOptions, ports
 		await close();
 		throw error;
 	}
-	return { bound, stopAccepting, close };
+	return { bound, stopAccepting, finishCalls: () => engine.finishCalls(), close };
 }
 
 export function serveRoutes(routes: readonly HttpRoute[], handleUpgrade: HttpService['handleUpgrade'] = null): HttpService {

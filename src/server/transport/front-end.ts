@@ -103,6 +103,8 @@ export interface FrontEnd {
 	overload(): OverloadState | null;
 	/** Rejects new connections, and new calls on existing ones. Calls in flight continue. */
 	stopAccepting(): void;
+	/** Resolves once no more gRPC calls can arrive, and all unary calls have their responses. Must follow `stopAccepting`. */
+	finishCalls(): Promise<void>;
 	/** Closes the remaining connections after a bounded grace period. */
 	close(): Promise<void>;
 }
@@ -145,6 +147,7 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 		metrics: () => [...serviceMetrics(services), ...checks.metrics(), memberSlots(worker), ...certificateMetrics(options)],
 		overload: () => services.overload.state(),
 		stopAccepting: opened.stopAccepting,
+		finishCalls: opened.finishCalls,
 		close: () => {
 			stopSampling();
 			return opened.close();

@@ -54,6 +54,7 @@ export class MigratingWorker implements ApiWorker {
 	readonly defragment: ApiWorker['defragment'];
 	readonly moveLeader: ApiWorker['moveLeader'];
 	readonly onLeaderless: ApiWorker['onLeaderless'];
+	readonly awaitLeader: ApiWorker['awaitLeader'];
 	readonly #real: ApiWorker;
 	readonly #local: LocalStore;
 	readonly #router: () => Promise<Router>;
@@ -72,6 +73,7 @@ export class MigratingWorker implements ApiWorker {
 		this.defragment = real.defragment.bind(real);
 		this.moveLeader = real.moveLeader.bind(real);
 		this.onLeaderless = real.onLeaderless.bind(real);
+		this.awaitLeader = real.awaitLeader.bind(real);
 	}
 
 	propose(kind: CommandKind, body: Uint8Array, done: ProposalDone, identity: Identity = ANONYMOUS): void {

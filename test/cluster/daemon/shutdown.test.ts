@@ -4,9 +4,14 @@
 // Tier: extended
 // Placement: own
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { constants } from 'node:os';
 import { test } from 'node:test';
-import { RpcError } from '../../support/clients/grpc-client.ts';
+import { setTimeout } from 'node:timers/promises';
+import { etcdserverpb } from '../../../src/protocol/etcdpb/generated/messages.js';
+import { frame as grpcFrame, RpcError } from '../../support/clients/grpc-client.ts';
+import { ACK, block, END_HEADERS, END_STREAM, frame, PREFACE, TYPE } from '../../support/clients/h2-bytes.ts';
 import { KvClient } from '../../support/clients/kv-client.ts';
 import { eventually } from '../../support/eventually.ts';
 import { fullTest, isFullForm } from '../../support/full-form.ts';
@@ -21,6 +26,9 @@ const UNAVAILABLE = 14;
 /** Longer than a shutdown may take, so that a put without a response is detected. */
 const PUT_DEADLINE_MS = 20_000;
 const PUTS = isFullForm ? 300 : 100;
+/** The payload of the ping that follows a member's first GOAWAY frame. */
+const GOAWAY_PING = Buffer.from('goodbye!');
+const LINK_DELAY_MS = 100;
 
 const shared = useCluster(3);
 
@@ -69,6 +77,27 @@ test('cluster: shutdown: on SIGTERM a loaded leader transfers leadership, exits 
 	for (const member of cluster.members) {
 		assert.deepEqual(await workload.missingAt(member.client), [], `acknowledged puts missing on ${member.name}`);
 	}
+});
+
+test('cluster: shutdown: a put that was sent before its client received GOAWAY is executed', async () => {
+	const cluster = shared();
+	const follower = await cluster.follower();
+	const { hostname, port } = new URL(follower.clientUrl);
+	const socket = connect(Number(port), hostname).on('error', () => {});
+	socket.write(Buffer.concat([PREFACE, frame(TYPE.settings, 0, 0)]));
+	await once(socket, 'data');
+	socket.write(frame(TYPE.settings, ACK, 0));
+	const isStopping = new Promise((resolve) => socket.on('data', (bytes: Buffer) => bytes.includes(GOAWAY_PING) && resolve(null)));
+	const stopped = follower.stop();
+	await isStopping;
+	await setTimeout(LINK_DELAY_MS);
+	const put = grpcFrame(etcdserverpb.PutRequest.encode({ key: Buffer.from('delayed'), value: Buffer.from('v') }).finish());
+	const call = [frame(TYPE.headers, END_HEADERS, 1, block('/etcdserverpb.KV/Put')), frame(TYPE.data, END_STREAM, 1, put)];
+	socket.write(Buffer.concat([...call, frame(TYPE.ping, ACK, 0, GOAWAY_PING)]));
+	await stopped;
+	socket.destroy();
+	await follower.start();
+	assert.equal(await follower.client.get('delayed'), 'v');
 });
 
 fullTest('cluster: shutdown: clients of a stopping member get responses until their connection closes', async () => {

@@ -1,4 +1,4 @@
-/** The first endpoint is a learner, as it can be while a machine is replaced. Every quorate client must fail over to the voter. */
+/** The first endpoint is a learner, as it can be while a machine is replaced. Every client must fail over to the voter. */
 // Tier: extended
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -39,6 +39,13 @@ test('cluster: learner first: ctl works with unary calls and streams', async () 
 		await ctl(line);
 	}
 	await ctl(`lease keep-alive --once ${(await ctl('lease grant 600')).split(' ')[1]}`);
+});
+
+test("cluster: learner first: etcd 3.4's client reads from the voter", async () => {
+	// Each run starts with the endpoint that connects first.
+	for (let i = 0; i < 10; i++) {
+		assert.equal(await mustEtcdctl(endpoints, [...LONG_TIMEOUTS, 'get', 'k']), 'k\nv\n');
+	}
 });
 
 for (const [name, Library] of [

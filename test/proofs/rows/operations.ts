@@ -82,6 +82,15 @@ export const OPERATIONS: ProveGroup = {
 			inBothPlacements: true,
 			release: { minutes: 0.9 },
 		},
+		'leader-stops': {
+			shows:
+				"etcd's Go client has no failed put and no ended watch in 20 stops of the leader, also behind the gRPC proxy, 20 stops of a follower, and 20 runs of move-leader",
+			files: ['test/proofs/leader-stops/leader-stops.test.ts'],
+			environment: { ROUNDS: '20' },
+			programs: [GO],
+			inBothPlacements: true,
+			release: { minutes: 1.5, placement: 'own', environment: { ROUNDS: '5' } },
+		},
 		'bad-input': {
 			shows: 'invalid startup input is rejected in one line that names the option, the value and the rule, and no data is touched',
 			files: ['test/cluster/daemon/bad-input.test.ts'],

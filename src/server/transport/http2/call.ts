@@ -88,6 +88,10 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		return this.#hasPage;
 	}
 
+	get isPendingUnary(): boolean {
+		return this.#method?.shape === 'unary' && !this.isOver;
+	}
+
 	get isReading(): boolean {
 		return this.#isReading;
 	}

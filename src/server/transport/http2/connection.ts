@@ -203,6 +203,14 @@ export class H2Connection implements SlicedReader, OutboxListener {
 		this.#outbox.ping(DRAIN_PING);
 	}
 
+	/** False while a graceful shutdown waits for calls that are on their way, or for the response to a unary call. */
+	get hasFinishedCalls(): boolean {
+		if (this.#state !== 'draining') {
+			return true;
+		}
+		return this.#deadline === Number.POSITIVE_INFINITY && ![...this.#requests.calls].some((call) => call.isPendingUnary);
+	}
+
 	/** Like `finish`, but also ends the streams that clients keep open indefinitely. */
 	stop(): void {
 		this.finish();

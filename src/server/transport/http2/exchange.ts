@@ -40,6 +40,7 @@ const BODILESS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS', 'DELETE
 const RESPONSE_HEAD_BYTES_MAX = 64 * 2 ** 10;
 
 export class H2Exchange implements H2Stream {
+	readonly isPendingUnary = false;
 	readonly streamId: number;
 	readonly response: H2HttpResponse;
 	readonly receiveWindow = new StreamWindow();

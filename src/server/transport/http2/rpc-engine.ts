@@ -54,6 +54,7 @@ const KEEP_ALIVE: KeepAlive = { minTimeMs: 5_000, intervalMs: 2 * 3_600_000, tim
 /** A paused socket holds the chunk that waits, and one more that Node reads ahead. */
 const PAUSED_SOCKET_BYTES = 2 * 64 * 2 ** 10;
 const CHECK_MILLISECONDS = 100;
+const FINISH_POLL_MILLISECONDS = 5;
 const CLOSE_MILLISECONDS_MAX = 2_000;
 /** The delay of the extra check that is scheduled when a call's deadline is less than CHECK_MILLISECONDS away. */
 const DEADLINE_MILLISECONDS_MIN = 10;
@@ -128,6 +129,18 @@ export class H2RpcEngine {
 		for (const connection of this.#connections) {
 			connection.finish();
 		}
+	}
+
+	/** Resolves once no more calls can arrive, and all unary calls have their responses, or at the latest when `close` has ended the connections. */
+	finishCalls(): Promise<void> {
+		return new Promise((resolve) => {
+			const stopPolling = this.#loop.every(FINISH_POLL_MILLISECONDS, () => {
+				if ([...this.#connections].every((connection) => connection.hasFinishedCalls)) {
+					stopPolling();
+					resolve();
+				}
+			});
+		});
 	}
 
 	/** Connections that are still open after CLOSE_MILLISECONDS_MAX are destroyed. */

@@ -24,6 +24,8 @@ export interface H2Stream extends TimedCall {
 	readonly isRequestRead: boolean;
 	/** True while the response holds a page of a streamed message, which is written in separate time slices (flush-scheduler.ts). */
 	readonly isHeavy: boolean;
+	/** True for a unary gRPC call that has no response yet. */
+	readonly isPendingUnary: boolean;
 	/** The number of complete messages received. If it is 0, a reset by the client counts toward the Rapid Reset limit (CVE-2023-44487). */
 	readonly messages: number;
 	/** Receives bytes[lo, hi), which must not be modified afterward. Returns false if the body does not match content-length. */

@@ -445,21 +445,19 @@ test('api: leadership: a transfer to the leader itself succeeds at once, and rea
 	assert.deepEqual([seen, harness.take('transfer_leader')], [[[0, '']], [{ kind: 'transfer_leader', target: SELF, reason: 'manual' }]]);
 });
 
-test('api: drain: new and parked requests are rejected, and those in flight complete', () => {
+test('api: drain: new requests are rejected, and those in flight complete', () => {
 	const harness = new ApiHarness();
 	const begun = outcomes();
 	const rejected = outcomes();
 	harness.leader(OTHER);
 	harness.actor.propose(PUT, bytes('a'), begun.done);
 	const { requestId } = harness.takeProposal();
-	harness.leader(NO_MEMBER);
-	harness.actor.propose(PUT, bytes('held'), rejected.done);
 	harness.actor.drain();
 	harness.actor.propose(PUT, bytes('late'), rejected.done);
 	harness.actor.awaitLinearizable(rejected.done);
 	assert.deepEqual(
 		rejected.seen.map(([code]) => code),
-		Array(3).fill(CODES.stopped.code),
+		Array(2).fill(CODES.stopped.code),
 	);
 	assert.equal(harness.actor.isDrained(), false);
 	harness.settled(1, [[requestId, 0, 'done']]);

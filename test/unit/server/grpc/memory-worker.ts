@@ -172,6 +172,10 @@ export class MemoryWorker implements ApiWorker {
 		return () => this.leaderless.delete(listener);
 	}
 
+	awaitLeader(_bytes: number, done: (code: number) => void): void {
+		done(CODES.no_leader.code);
+	}
+
 	moveLeader(target: Slot, _reason: string, done: (code: number) => void): void {
 		this.moves.push(target);
 		setImmediate(() => done(this.moveCode));

@@ -126,7 +126,7 @@ test("grpc: kv: the worker's errors and timeouts reach the client with their sta
 	assert.deepEqual(refusal(await harness.kv('Range', RangeRequest, { key: bytes('a') })), [CODES.timeout.grpc, CODES.timeout.text]);
 });
 
-test('grpc: hasleader: a client that requires a leader is rejected immediately while there is none', async () => {
+test('grpc: hasleader: a client that requires a leader is rejected if none is expected', async () => {
 	harness.worker.leaderView = { ...harness.worker.leaderView, leader: 0 as Slot };
 	const outcome = await harness.kv('Put', PutRequest, { key: bytes('a') }, { hasleader: 'true' });
 	assert.deepEqual(refusal(outcome), [CODES.no_leader.grpc, CODES.no_leader.text]);

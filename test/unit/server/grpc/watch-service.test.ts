@@ -149,6 +149,16 @@ test('grpc: watch: a learner rejects the stream', async () => {
 	assert.deepEqual(await open().ended, { status: 9, message: 'etcdserver: rpc not supported for learner' });
 });
 
+test("grpc: watch: a learner rejects the stream with the status after which the client's version tries another endpoint", async () => {
+	harness.worker.isLearner = true;
+	harness.worker.selfSlot = 3 as Slot;
+	const ends = await Promise.all(['3.4', '3.5', '3.6', '3.7'].map((version) => open({ 'client-api-version': version }).ended));
+	assert.deepEqual(
+		ends.map(({ status }) => status),
+		[14, 14, 9, 9],
+	);
+});
+
 test('grpc: watch: a promoted member that has not yet learned of its promotion loses no message of the stream', async () => {
 	harness.worker.isLearner = true;
 	const call = open();

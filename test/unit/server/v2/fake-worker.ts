@@ -100,6 +100,9 @@ export function fakeWorker(members: readonly MemberRecord[] = [ALONE]): FakeWork
 		queryProgress(done) {
 			done(engine.read(list).map(({ slot }) => ({ slot, match: toIndex(index), isActive: true })));
 		},
+		awaitLeader() {
+			throw new Error('the v2 front end must not wait for a leader');
+		},
 		onLeaderless() {
 			throw new Error('the v2 front end must not listen for leader loss');
 		},
