@@ -95,29 +95,36 @@ test('cluster: watch: on quorum loss, a stream that requires a leader is closed,
 	}
 });
 
-test('cluster: watch: a watch and a put that require a leader wait for an election', () =>
-	withCluster(3, { flags: { 'election-timeout': '20000' } }, async (cluster) => {
-		const [leader, candidate] = [await cluster.leader(), await cluster.follower()];
-		const voter = cluster.members.find((member) => member !== leader && member !== candidate) as Member;
-		const [client, writer] = [clientOf(candidate), new KvClient(candidate.clientUrl, null, { headers: { hasleader: 'true' } })];
-		try {
-			// The election cannot end before the voter resumes.
-			voter.pause();
-			await leader.kill('SIGKILL');
-			await eventually(async () => (await candidate.client.status()).leader === '0', { what: 'an election' });
-			const calls = Promise.all([watch(client, 'e', { hasleader: 'true' }, 1), writer.put('e/1', 'v', 60_000)]);
-			const haveArrived = async (): Promise<boolean> => {
-				const page = await (await fetch(`${candidate.clientUrl}/metrics`)).text();
-				return page.match(/^grpc_server_started_total\{.*grpc_method="(Watch|Put)".*\} 1$/gm)?.length === 2;
-			};
-			const [[stream]] = await Promise.all([calls, eventually(haveArrived, { what: 'both calls' }).finally(() => voter.resume())]);
-			assert.deepEqual(await values(stream, 1), ['v']);
-			stream.cancel();
-		} finally {
-			client.close();
-			writer.close();
-		}
-	}));
+async function haveBothCallsArrived({ clientUrl }: Member): Promise<boolean> {
+	const page = await (await fetch(`${clientUrl}/metrics`)).text();
+	return page.match(/^grpc_server_started_total\{.*grpc_method="(Watch|Put)".*\} 1$/gm)?.length === 2;
+}
+
+test('cluster: watch: a watch and a put that require a leader wait for an election', async () => {
+	const cluster = shared();
+	const candidate = await cluster.follower();
+	await candidate.stop();
+	// The calls may wait for one election timeout.
+	candidate.launch(['--election-timeout=20000']);
+	await candidate.until('caught up', async () => (await candidate.client.get('e')) === null);
+	const leader = await cluster.leader();
+	const voter = cluster.members.find((member) => member !== leader && member !== candidate) as Member;
+	const [client, writer] = [clientOf(candidate), new KvClient(candidate.clientUrl, null, { headers: { hasleader: 'true' } })];
+	try {
+		// The election cannot end before the voter resumes.
+		voter.pause();
+		await leader.kill('SIGKILL');
+		await eventually(async () => (await candidate.client.status()).leader === '0', { what: 'an election' });
+		const calls = Promise.all([watch(client, 'e', { hasleader: 'true' }, 1), writer.put('e/1', 'v', 60_000)]);
+		const resumed = eventually(() => haveBothCallsArrived(candidate), { what: 'both calls' }).finally(() => voter.resume());
+		const [[stream]] = await Promise.all([calls, resumed]);
+		assert.deepEqual(await values(stream, 1), ['v']);
+		stream.cancel();
+	} finally {
+		client.close();
+		writer.close();
+	}
+});
 
 fullTest('cluster: watch: a follower that catches up from a snapshot delivers all missed events to its watchers', async () => {
 	await withCluster(3, { flags: { ...FAST, 'snapshot-count': '50', 'snapshot-catchup-entries': '10' } }, async (cluster) => {
