@@ -102,6 +102,8 @@ async function haveBothCallsArrived({ clientUrl }: Member): Promise<boolean> {
 
 test('cluster: watch: a watch and a put that require a leader wait for an election', async () => {
 	const cluster = shared();
+	// An earlier test may have left one member down.
+	await Promise.all(cluster.members.filter((member) => !member.isRunning).map((member) => member.start()));
 	const candidate = await cluster.follower();
 	await candidate.stop();
 	// The calls may wait for one election timeout.

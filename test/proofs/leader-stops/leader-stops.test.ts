@@ -56,6 +56,7 @@ async function assertNoErrors(cluster: Cluster, endpoints: readonly string[], ch
 		for (let round = 0; round < ROUNDS; round++) {
 			await change(cluster);
 			await awaitPuts(cluster);
+			console.log(`round ${round + 1} of ${ROUNDS}`);
 		}
 		assert.equal((await program.stop()).code, 0, program.tail());
 		const { puts, failures } = JSON.parse(program.lines.at(-1) ?? '');
