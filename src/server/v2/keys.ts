@@ -126,7 +126,7 @@ function read(exchange: Admitted): void {
 	const what = { path: Buffer.from(exchange.path, 'latin1'), recursive: parameters.recursive };
 	if (exchange.request.method !== 'GET' || !parameters.quorum) {
 		exchange.worker.awaitPromises(() => serveRead(exchange, what));
-	} else if (acceptOrRedirect({ ...exchange, routing: exchange.authorizer.routing(exchange.options.writeRouting) })) {
+	} else if (acceptOrRedirect({ ...exchange, routing: exchange.authorizer.routing(exchange.options.writeRouting) }, () => read(exchange))) {
 		exchange.worker.awaitLinearizable((code) => {
 			if (code === CODES.ok.code) {
 				serveRead(exchange, what);
@@ -219,7 +219,7 @@ function mutate(exchange: Admitted): void {
 	const body = encodeV2Request({ ...toMutation(exchange.request.method ?? '', exchange.path, parameters, Date.now()), user });
 	if (body.length > Math.max(FORM_BYTES_MAX, options.maxRequestBytes)) {
 		sendKeyError(exchange, { error: 'invalid_form', cause: CODES.request_too_large.text });
-	} else if (acceptOrRedirect({ ...exchange, routing: exchange.authorizer.routing(exchange.options.writeRouting) })) {
+	} else if (acceptOrRedirect({ ...exchange, routing: exchange.authorizer.routing(exchange.options.writeRouting) }, () => mutate(exchange))) {
 		if (worker.disk.isShort && exchange.request.method !== 'DELETE') {
 			sendRaftError(exchange, CODES.disk_short.code);
 			return;

@@ -16,15 +16,26 @@ export interface Routed extends ReplyTarget {
 /**
  * Returns true if this member should handle the request, either as the leader or by forwarding it. Otherwise sends a redirect or an error, and
  * returns false. Requests with an Origin header are never redirected, because browsers may refuse a cross-origin redirect.
+ * During an election, it also returns false, and calls `retry` once the new leader is known.
  */
-export function acceptOrRedirect({ worker, request, response, clusterId, routing }: Routed): boolean {
+export function acceptOrRedirect({ worker, request, response, clusterId, routing }: Routed, retry: () => void): boolean {
 	const { leader } = worker.leaderView;
 	const isHere = leader !== NO_MEMBER && leader === worker.selfSlot;
 	if (routing === 'forward' || isHere || request.headers.origin !== undefined) {
 		return true;
 	}
+	if (leader === NO_MEMBER) {
+		worker.awaitLeader(Number(request.headers['content-length'] ?? 0), (code) => {
+			if (code !== CODES.ok.code) {
+				sendRaftError({ response, clusterId }, CODES.no_leader.code);
+			} else if (!response.destroyed && !request.socket.destroyed) {
+				retry();
+			}
+		});
+		return false;
+	}
 	const { members } = worker.reader.read(readCluster);
-	const urls = leader === NO_MEMBER ? [] : (members.find((member) => member.slot === leader)?.clientUrls ?? []);
+	const urls = members.find((member) => member.slot === leader)?.clientUrls ?? [];
 	const url = urls.find((each) => each.startsWith(`${schemeOf(request)}:`)) ?? urls.find((each) => /^https?:/.test(each));
 	if (url === undefined) {
 		sendRaftError({ response, clusterId }, CODES.no_leader.code);

@@ -32,7 +32,7 @@ export function acquire(call: ModuleCall): void {
 		sendKeyError(call, { error: 'timeout_not_a_number', cause: 'Acquire' });
 	} else if (ttlSeconds === null) {
 		sendKeyError(call, { error: 'ttl_not_a_number', cause: 'Acquire' });
-	} else if (acceptOrRedirect(call)) {
+	} else if (acceptOrRedirect(call, () => acquire(call))) {
 		const value = Buffer.from(values.get('value') ?? '', 'latin1');
 		const acquisition = new Acquisition(worker, call.queue, { value, ttlSeconds, timeoutSeconds }, (end) => {
 			if (end.kind === 'won') {
@@ -59,7 +59,7 @@ export function renew(call: ModuleCall): void {
 		sendKeyError(call, { error: 'ttl_not_a_number', cause: 'Renew' });
 	} else if (index === '' && value === '') {
 		sendKeyError(call, { error: 'index_or_value_required', cause: 'Renew' });
-	} else if (acceptOrRedirect(call)) {
+	} else if (acceptOrRedirect(call, () => renew(call))) {
 		withEntry(call, { index, value, cause: 'Renew' }, (path) => {
 			if (index !== '' && value !== '') {
 				call.queue.rewrite(path, Buffer.from(value, 'latin1'), ttlSeconds, responderFor(call));
@@ -78,7 +78,7 @@ export function release(call: ModuleCall): void {
 		sendKeyError(call, { error: 'index_or_value_required', cause: 'Release' });
 	} else if (index !== '' && value !== '') {
 		sendKeyError(call, { error: 'index_and_value', cause: 'Release' });
-	} else if (acceptOrRedirect(call)) {
+	} else if (acceptOrRedirect(call, () => release(call))) {
 		withEntry(call, { index, value, cause: 'Release' }, (path) => call.queue.leave(path, 0, responderFor(call)));
 	}
 }

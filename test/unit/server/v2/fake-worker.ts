@@ -100,8 +100,8 @@ export function fakeWorker(members: readonly MemberRecord[] = [ALONE]): FakeWork
 		queryProgress(done) {
 			done(engine.read(list).map(({ slot }) => ({ slot, match: toIndex(index), isActive: true })));
 		},
-		awaitLeader() {
-			throw new Error('the v2 front end must not wait for a leader');
+		awaitLeader(_bytes, done) {
+			done(CODES.no_leader.code);
 		},
 		onLeaderless() {
 			throw new Error('the v2 front end must not listen for leader loss');

@@ -62,6 +62,15 @@ for (const [title, leader] of [
 	});
 }
 
+test('v2: handler: a write that arrives during an election is redirected to the new leader', async (t) => {
+	setLeader(NO_MEMBER);
+	t.mock.method(worker, 'awaitLeader', (_bytes: number, done: (code: number) => void) => {
+		setLeader(OTHER);
+		setImmediate(done, CODES.ok.code);
+	});
+	assert.equal((await call('PUT', '/v2/keys/a', 'value=1')).headers.get('location'), 'http://two:2379/v2/keys/a');
+});
+
 test('v2: handler: a timeout is errorCode 300 with its cause', async () => {
 	setLeader(SELF);
 	worker.refuseWith = CODES.timeout.code;
