@@ -59,7 +59,7 @@ async function assertNoErrors(cluster: Cluster, endpoints: readonly string[], ch
 			console.log(`round ${round + 1} of ${ROUNDS}`);
 		}
 		assert.equal((await program.stop()).code, 0, program.tail());
-		const { puts, failures } = JSON.parse(program.lines.at(-1) ?? '');
+		const { puts, failures } = JSON.parse(program.lines.findLast((line) => line.startsWith('{')) ?? '');
 		console.log(`figure: ${ROUNDS} rounds, ${puts} puts, errors: ${JSON.stringify(failures)}`);
 		assert.deepEqual(failures, {});
 	} finally {
