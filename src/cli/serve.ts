@@ -116,7 +116,7 @@ export async function serve(
 	}
 	await guard.beforeStart(directory.isNew);
 	if (config.forceNewCluster) {
-		await becomeOnlyMember(directory, self, logger);
+		(await import('./only-member.ts')).becomeOnlyMember(directory, self.memberId, logger);
 	}
 	await supervisor.start();
 	notice.opened();
@@ -139,12 +139,6 @@ async function closeDirectory(directory: DataDirectory, guard: DataGuard, logger
 	} else {
 		logger.log('warn', 'a directory was moved or replaced while the member was running; all writes went to the original directory', { path: moved });
 	}
-}
-
-async function becomeOnlyMember(directory: DataDirectory, self: Self, logger: Logger): Promise<void> {
-	const { forceNewCluster } = await import('../storage/data-dir/forced-cluster.ts');
-	const index = forceNewCluster(directory.path, self.memberId);
-	logger.log('warn', '--force-new-cluster: this member is now the only member of its cluster; omit the flag at the next start', { index });
 }
 
 /** Returns null if log archiving is not enabled. */

@@ -6,6 +6,7 @@
 import { chmodSync, constants, cpSync, existsSync, lchownSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { FatalError } from '../../base/exit-codes.ts';
+import { FORCED_MARKER } from '../../services/backups/restores/marker.ts';
 import { createEtcdBarrier } from '../../storage/data-dir/etcd-barrier.ts';
 import { IDENTITY_FILE } from '../../storage/data-dir/member-identity.ts';
 import { ETCD_WAL_RECORD } from '../../storage/data-dir/takeover-record.ts';
@@ -35,7 +36,7 @@ const LEFT_OUT = [
 	'lock.holder',
 	'lock.sock',
 ];
-const DATA = ['log', LOCAL_WAL, 'store', 'sweep-owed', 'founders.json', IDENTITY_FILE, ...CLONE_FILES];
+const DATA = ['log', LOCAL_WAL, 'store', 'sweep-owed', 'founders.json', IDENTITY_FILE, FORCED_MARKER, ...CLONE_FILES];
 const READERS = 'lock.mdb';
 
 /**

@@ -8,6 +8,7 @@ import { assert, must } from '../../base/assert.ts';
 import { idToHex } from '../../base/bytes.ts';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { FatalError } from '../../base/exit-codes.ts';
+import { FORCED_MARKER, writeRestoreMarker } from '../../services/backups/restores/marker.ts';
 import { addedMemberId } from '../../state/members/member-id.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
 import { forceNewCluster } from '../../storage/data-dir/forced-cluster.ts';
@@ -17,6 +18,7 @@ import { replaceFile } from '../../storage/fs/durable-files.ts';
 import { markCleanStop } from '../../storage/fs/run-marks.ts';
 import { applyLogToCopy } from './apply-log.ts';
 import { copyDirectory, discardCopy, finishDirectory, swapIn } from './copy.ts';
+import { forkPointOf } from './fork-point.ts';
 import { type LogPosition, type Replayed, replay } from './replay.ts';
 import { type Survivor, surveyDirectory } from './survivor.ts';
 
@@ -83,6 +85,10 @@ function makeCluster({ best, replayed, learners, bumpRevision }: Extract<Plan, {
 	try {
 		const bump = applyLogToCopy(copy, survivor, bumpRevision);
 		forceNewCluster(copy, survivor.identity.memberId, newcomers);
+		// After the default increase, no revision is reused, so the lost writes can still be restored by their revisions.
+		if (bump < BUMP_REVISION) {
+			writeRestoreMarker(copy, forkPointOf(survivor, replayed), FORCED_MARKER);
+		}
 		const { end, members } = check(copy, {
 			voter: survivor.identity.memberId,
 			ids: newcomers.map(({ id }) => id),

@@ -76,6 +76,11 @@ export function replayInto(view: DraftView, { directory, walDirectory, last }: S
 	}
 }
 
+/** True if the log ends with entries that may not have been committed. A sole voter commits every entry in its log. */
+export function hasUncertainEntries({ certain, end, voterSets }: Replayed): boolean {
+	return certain.index < end.index && voterSets.some((voters) => voters.length > 1);
+}
+
 function positionOf(view: ReadView): LogPosition {
 	const { appliedIndex, revision } = readStoreState(view);
 	return { index: appliedIndex as Index, revision };

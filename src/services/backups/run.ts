@@ -24,6 +24,8 @@ export interface ChosenBackup extends ListedBackup {
 export interface RestoreEvidence {
 	/** The markers of the members that were imported. Their restore may already be recorded. */
 	readonly markers: readonly RestoreMarker[];
+	/** The markers of the members that were made the only member. Each is a restore of its own, which may already be recorded. */
+	readonly forced: readonly RestoreMarker[];
 	/** The cluster's revision if it is below that of the newest backup, which proves a restore that is not recorded. Otherwise null. */
 	readonly rolledBackTo: number | null;
 }

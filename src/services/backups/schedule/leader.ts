@@ -83,6 +83,7 @@ export class BackupSchedule {
 	#overdueLogged = NEVER;
 	#isBusy = false;
 	#markers: readonly RestoreMarker[] = [];
+	#forced: readonly RestoreMarker[] = [];
 	/** True while a restore may be unrecorded at the target. Record it before the next backup, or that backup would appear to predate it. */
 	#mayBeRestored = false;
 
@@ -171,6 +172,7 @@ export class BackupSchedule {
 		const reported = monotonic();
 		const seen = [...reports.values()];
 		this.#markers = seen.flatMap(({ marker }) => marker ?? []);
+		this.#forced = seen.flatMap(({ forced }) => forced ?? []);
 		const found = await this.#findNewest();
 		const stored = found.ok ? found.value : null;
 		this.#adoptNewest(stored, seen, reported);
@@ -227,7 +229,7 @@ export class BackupSchedule {
 	async #findNewest(): Promise<Outcome<JobResults['newest']>> {
 		const { findNewest, revision } = this.#ports;
 		this.#mayBeRestored = true;
-		let found = await findNewest({ markers: this.#markers, rolledBackTo: null });
+		let found = await findNewest({ markers: this.#markers, forced: this.#forced, rolledBackTo: null });
 		if (found.ok && found.value !== null) {
 			const current = await revision();
 			if (current === null) {
@@ -239,7 +241,7 @@ export class BackupSchedule {
 				if (current === 1) {
 					return found;
 				}
-				found = await findNewest({ markers: [], rolledBackTo: current });
+				found = await findNewest({ markers: [], forced: [], rolledBackTo: current });
 			}
 		}
 		this.#mayBeRestored = !found.ok;

@@ -19,6 +19,8 @@ export interface MakerReport {
 	readonly restoredAgeMs?: number;
 	/** Present only if an import created this member's data directory. */
 	readonly marker?: RestoreMarker;
+	/** Present only if this member was once made the only member of its cluster. */
+	readonly forced?: RestoreMarker;
 	/** Present only if this member archives the log. */
 	readonly log?: LogStatus;
 }

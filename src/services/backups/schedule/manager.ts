@@ -12,7 +12,7 @@ import { Broadcast } from '../../../runtime/threads/broadcast.ts';
 import { heldPath } from '../../../storage/fs/held-directories.ts';
 import { VERIFY_FOLDER } from '../../../storage/store/work-folders.ts';
 import { SYSTEM_CLOCKS } from '../clock.ts';
-import { readRestoreMarker } from '../restores/marker.ts';
+import { FORCED_MARKER, readRestoreMarker } from '../restores/marker.ts';
 import { type JobResults, type Outcome, runWork, type SentBackup, sendWork } from '../run.ts';
 import type { MakeJob } from '../work/make.ts';
 import { BackupSchedule, type Order, type ScheduledMember, type SchedulePorts, type ScheduleState } from './leader.ts';
@@ -52,7 +52,7 @@ export class BackupManager {
 	readonly #timer: NodeJS.Timeout;
 	readonly #logStatus: Broadcast<'log_archive'>;
 	/** Fields that this member adds to its MakerReport. */
-	#reportExtras: Pick<MakerReport, 'marker' | 'log'>;
+	#reportExtras: Pick<MakerReport, 'marker' | 'forced' | 'log'>;
 	/** True once close() has been called. From then on, pending work must not access the store. */
 	#isClosed = false;
 
@@ -64,7 +64,8 @@ export class BackupManager {
 		const leads = (): boolean => !this.#isClosed && ports.leads();
 		const members = (): readonly ScheduledMember[] => (this.#isClosed ? [] : ports.members());
 		const marker = readRestoreMarker(dataDirectory);
-		this.#reportExtras = marker === null ? {} : { marker };
+		const forced = readRestoreMarker(dataDirectory, FORCED_MARKER);
+		this.#reportExtras = { ...(marker === null ? {} : { marker }), ...(forced === null ? {} : { forced }) };
 		this.#logStatus = new Broadcast('log_archive', (log) => {
 			this.#reportExtras = { ...this.#reportExtras, log };
 		});

@@ -24,21 +24,23 @@ import { NO_PAUSE } from './throttle.ts';
 const LATEST = 'latest';
 
 /** Ignores backups made before the last restore, so that the schedule backs up a restored cluster immediately. */
-export async function findNewest({ settings, clusterId, markers, rolledBackTo }: FindNewestJob): Promise<JobResults['newest']> {
+export async function findNewest({ settings, clusterId, markers, forced, rolledBackTo }: FindNewestJob): Promise<JobResults['newest']> {
 	const { raw } = await openTarget(settings);
 	const restores = await readRestores(raw, clusterId);
 	const all = await readBackups(raw, folderOf(clusterId), restores);
 	const backups = all.map(withoutSuffix);
 	const now = Date.now();
-	const recording = {
-		clusterId,
-		backups,
-		now,
-		markers: rolledBackTo === null ? markers : [{ importedAt: now, revision: rolledBackTo, stateAt: null }],
-	};
-	if (rolledBackTo !== null || !isRecorded(restores, recording)) {
+	// A forced member's date is needed only if its data predates a restore. Otherwise, it would abandon the later backups of an idle cluster.
+	const dated = forced.map((marker) => ((marker.stateAt ?? 0) < lastRestoreAt(restores) ? marker : { ...marker, stateAt: null }));
+	const unrecorded =
+		rolledBackTo === null
+			? [markers, ...dated.map((marker) => [marker])].filter((each) => !isRecorded(restores, { clusterId, backups, now, markers: each }))
+			: [[{ importedAt: now, revision: rolledBackTo, stateAt: null }]];
+	if (unrecorded.length > 0) {
 		const archived = (await raw.list(FOLDER)).flatMap(({ name }) => parseName(unencryptedName(name)) ?? []);
-		await recordRestore(raw, recording, lastIndexesOf(archived));
+		for (const each of unrecorded) {
+			await recordRestore(raw, { clusterId, backups, now, markers: each }, lastIndexesOf(archived));
+		}
 		return null;
 	}
 	const newest = backups.findLast(

@@ -63,7 +63,12 @@ class Target {
 
 	/** Does what a new leader does. */
 	async lead(markers: readonly RestoreMarker[], rolledBackTo: number | null = null): Promise<void> {
-		await findNewest({ task: 'newest', settings: this.#settings, clusterId: 'a1', markers, rolledBackTo });
+		await findNewest({ task: 'newest', settings: this.#settings, clusterId: 'a1', markers, forced: [], rolledBackTo });
+	}
+
+	/** Does what a leader does after --force-new-cluster. */
+	async leadForced(forced: RestoreMarker, markers: readonly RestoreMarker[] = []): Promise<void> {
+		await findNewest({ task: 'newest', settings: this.#settings, clusterId: 'a1', markers, forced: [forced], rolledBackTo: null });
 	}
 
 	async restoredRevisions(): Promise<readonly number[]> {
@@ -154,6 +159,30 @@ test('backups: restores: a revision below that of the newest backup is always re
 	target.add(0.01, 8);
 	await target.lead([], 7);
 	assert.deepEqual(await target.listed(), [-8]);
+});
+
+test('backups: restores: a forced cluster is recorded once, although the import of its members is already recorded', async () => {
+	const target = new Target();
+	await target.lead([marker(-2, 7)]);
+	await target.leadForced(marker(-1, 9), [marker(-2, 7)]);
+	await target.leadForced(marker(-1, 9), [marker(-2, 7)]);
+	assert.deepEqual(await target.restoredRevisions(), [7, 9]);
+});
+
+test('backups: restores: a forced cluster keeps the backups that were made after its last write', async () => {
+	const target = new Target();
+	target.add(-2, 9);
+	await target.leadForced({ ...marker(-1, 9), stateAt: NOW - 3 * HOUR });
+	assert.deepEqual(await target.listed(), [9]);
+});
+
+test('backups: restores: a cluster that is forced from a directory older than a restore undoes that restore', async () => {
+	const target = new Target();
+	target.add(-5, 20);
+	await target.lead([marker(-3, 10)]);
+	target.add(-2, 15);
+	await target.leadForced({ ...marker(-1, 20), stateAt: NOW - 4 * HOUR });
+	assert.deepEqual(await target.listed(), [20, -15]);
 });
 
 test('backups: restores: a chain belongs to the restored cluster if it is new or has grown, whatever its timestamps', () => {
