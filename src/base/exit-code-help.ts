@@ -56,8 +56,8 @@ export const EXIT_CODE_HELP: Readonly<Record<FatalReason, ExitCodeHelp>> = {
 		remedy: REBUILD,
 	},
 	snapshot_unusable: {
-		meaning: 'The file to import is corrupt or not a snapshot',
-		remedy: 'Save another snapshot, or use another copy of the file.',
+		meaning: 'The snapshot, backup or recovery point to import is unavailable or corrupt',
+		remedy: 'Check the path or the backup target that the message names. If the file is corrupt, use another copy or another backup.',
 	},
 	discovery_failed: {
 		meaning: 'The discovery token already has all its members, or the token does not exist',

@@ -27,7 +27,7 @@ export const EXIT_CODES = {
 	log_lost: 13,
 	/** The store is corrupt, or its checkpoint file is missing. */
 	store_damaged: 14,
-	/** The file to import is corrupt or not a snapshot. */
+	/** The snapshot, backup or recovery point to import is unavailable or corrupt. */
 	snapshot_unusable: 15,
 	/** The discovery token does not exist, or the expected number of members has already registered with it. */
 	discovery_failed: 16,

@@ -49,10 +49,10 @@ export async function importBackup(args: Extract<ImportArguments, { kind: 'impor
 	mkdirSync(dirname(file), { recursive: true });
 	const outcome = await withCleanup(`${file}.part`, () => runWork<'get'>({ task: 'get', where: { settings }, name: args.file, file }));
 	if (!outcome.ok) {
-		throw new FatalError(outcome.kind === 'settings' ? 'bad_config' : 'snapshot_unusable', outcome.reason);
+		throw new FatalError(outcome.kind === 'settings' || outcome.kind === 'ambiguous' ? 'bad_config' : 'snapshot_unusable', outcome.reason);
 	}
 	process.stdout.write(`Found ${outcome.value.name}\n`);
-	const { name, at, restoredAt = 0, warnings = [] } = outcome.value;
+	const { name, at, clusterId, restoredAt = 0, warnings = [] } = outcome.value;
 	for (const warning of warnings) {
 		writeLine(`quorate: warning: ${warning}`);
 	}
@@ -60,7 +60,7 @@ export async function importBackup(args: Extract<ImportArguments, { kind: 'impor
 		const made = `this backup was made after the restore of ${new Date(restoredAt).toISOString()}`;
 		writeLine(`quorate: warning: ${made}. A member of that restored cluster must import the same backup as the others, selected by name`);
 	}
-	process.stdout.write(await importFile({ ...args, file }, openAndRemove(file), { stateAt: at, source: name }));
+	process.stdout.write(await importFile({ ...args, file }, openAndRemove(file), { stateAt: at, source: name, origin: clusterId }));
 }
 
 /** Unlinks the file once it is open, so that it is not left behind if the process crashes. */
@@ -72,11 +72,11 @@ function openAndRemove(file: string): EtcdSnapshotFile {
 	}
 }
 
-/** `origin` is the date and name of the backup, if the file is one. Returns a summary for the user. */
+/** `backup` has the date, name and cluster of the backup, if the file is one. Returns a summary for the user. */
 export async function importFile(
 	args: Extract<ImportArguments, { kind: 'import' }>,
 	file = new EtcdSnapshotFile(args.file),
-	origin: Omit<RestorePoint, 'revision'> = { stateAt: null },
+	backup: Omit<RestorePoint, 'revision'> = { stateAt: null },
 ): Promise<string> {
 	try {
 		if (!args.skipHashCheck) {
@@ -86,7 +86,7 @@ export async function importFile(
 		const status = withPathInErrors(args.file, () => runToCompletion(inspectSnapshot(reader, reporter('checked'))));
 		const imported = args.withoutAuth ? { ...status, auth: null } : status;
 		const revision = await makeDirectory(args, reader, imported);
-		writeRestoreMarker(args.config.dataDir, { revision: storeRevisionOf(reader, status), ...origin });
+		writeRestoreMarker(args.config.dataDir, { revision: storeRevisionOf(reader, status), ...backup });
 		return summary(args, imported, revision);
 	} finally {
 		file.close();

@@ -12,11 +12,14 @@ import type { Dated, ListedBackup } from './work/listing.ts';
 import type { MadeBackup, MakeJob } from './work/make.ts';
 import type { BackupProgress, ReportBackup } from './work/progress.ts';
 
-/** Identifies the backup target, either by a member's settings or by server command-line arguments (`words`, which may be empty). */
-export type TargetSource = { readonly settings: BackupTargetSettings } | { readonly words: readonly string[] };
+/**
+ * Identifies the backup target, either by a member's settings or by server command-line arguments (`words`, which may be empty). `runningCluster` is
+ * the cluster's ID if a running member starts the job.
+ */
+export type TargetSource = { readonly settings: BackupTargetSettings; readonly runningCluster?: string } | { readonly words: readonly string[] };
 
 export interface ChosenBackup extends ListedBackup {
-	/** Doubts about the backup's date. Absent in responses from older members. */
+	/** Doubts about the choice of the backup. Absent in responses from older members. */
 	readonly warnings?: readonly string[];
 }
 

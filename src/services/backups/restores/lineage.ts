@@ -12,6 +12,8 @@ export interface RestorePoint {
 	readonly stateAt: number | null;
 	/** The name of the backup or chain that was restored, if known. */
 	readonly source?: string;
+	/** The ID of the cluster whose backup or chain was restored, or empty if unknown. A restore with other peer URLs gives the cluster a new ID. */
+	readonly origin?: string;
 }
 
 export interface Restore extends RestorePoint {

@@ -16,12 +16,16 @@ export interface RecordedRestore extends Restore {
 	readonly writtenAt: number;
 	/** The `importedAt` of the members' markers. Here it only identifies a marker. */
 	readonly imports: readonly number[];
+	/** The backups that other clusters had at the target. Null if unknown, as in a record of an older version. */
+	readonly others: readonly string[] | null;
 }
 
 interface Content {
 	readonly imports: readonly number[];
 	readonly source: string;
 	readonly earlier: readonly (readonly [name: string, last: number])[];
+	readonly origin?: string;
+	readonly others?: readonly string[] | null;
 }
 
 const FOLDER = 'restores';
@@ -41,12 +45,12 @@ export async function readRestores(raw: BackupTarget, clusterId?: string): Promi
 	return restores;
 }
 
-function parseContent(content: string): Pick<RecordedRestore, 'imports' | 'source' | 'earlier'> {
+function parseContent(content: string): Pick<RecordedRestore, 'imports' | 'source' | 'earlier' | 'origin' | 'others'> {
 	try {
-		const { imports, source, earlier } = JSON.parse(content.split('\n')[1] ?? '') as Content;
-		return { imports: [...imports], source, earlier: new Map(earlier) };
+		const { imports, source, earlier, origin = '', others = null } = JSON.parse(content.split('\n')[1] ?? '') as Content;
+		return { imports: [...imports], source, earlier: new Map(earlier), origin, others };
 	} catch {
-		return { imports: [] };
+		return { imports: [], others: null };
 	}
 }
 
@@ -72,18 +76,23 @@ export function isRecorded(restores: readonly RecordedRestore[], { markers, back
 	return markers.length === 0 || markers.some((marker) => restores.some((restore) => matches(marker, restore)));
 }
 
-/** `chains` has the last index of each chain of the log archive. */
+/** What the target holds apart from the cluster's own backups. */
+export interface TargetContents extends Pick<RecordedRestore, 'others'> {
+	/** The last index of each chain of the log archive. */
+	readonly chains: ReadonlyMap<string, number>;
+}
+
 export async function recordRestore(
 	raw: BackupTarget,
 	{ clusterId, markers, backups, now }: Recording,
-	chains: ReadonlyMap<string, number>,
+	{ chains, others }: TargetContents,
 ): Promise<void> {
 	// Use the earliest import, because some members may have been imported after the restored cluster started.
-	const { importedAt, revision, stateAt, source = '' } = markers.reduce((a, b) => (b.importedAt < a.importedAt ? b : a));
+	const { importedAt, revision, stateAt, source = '', origin = '' } = markers.reduce((a, b) => (b.importedAt < a.importedAt ? b : a));
 	// Restores are ordered by this time, and older versions also compare it with the dates of backups.
 	const at = backups.reduce((latest, backup) => Math.max(latest, backup.at + 1), Math.max(importedAt, lastRestoreAt(await readRestores(raw)) + 1));
 	const earlier = [...backups.map(({ name }) => [name, 0] as const), ...chains];
-	const content: Content = { imports: markers.map((marker) => marker.importedAt), source, earlier };
+	const content: Content = { imports: markers.map((marker) => marker.importedAt), source, earlier, origin, others };
 	const note = `The cluster was restored to revision ${revision}. Backups between that state and this file belong to an abandoned history.`;
 	const name = `${FOLDER}/${clusterId}/${stamp(at)}-r${revision}${stateAt === null ? '' : `-${stateAt}`}-w${now}`;
 	await raw.put(name, [Buffer.from(`${note}\n${JSON.stringify(content)}\n`)]);

@@ -9,9 +9,12 @@ import { loadBackupTarget } from '../../../config/sources/borrowed.ts';
 import { ensureDirectory } from '../../../storage/fs/durable-files.ts';
 import { FOLDER, lastIndexesOf, parseName } from '../archive-names.ts';
 import { futureWarning, isInFuture } from '../clock.ts';
+import { readArchiverRecord } from '../pitr/archiver-record.ts';
 import { lastRestoreAt } from '../restores/lineage.ts';
-import { isRecorded, readRestores, recordRestore } from '../restores/records.ts';
+import { isRecorded, type RecordedRestore, readRestores, recordRestore } from '../restores/records.ts';
+import { type Sighting, successionOf } from '../restores/succession.ts';
 import type { ChosenBackup, FindNewestJob, GetJob, JobResults, ListJob, SendJob, TargetSource, VerifyJob } from '../run.ts';
+import type { BackupTarget } from '../target.ts';
 import { unencryptedName } from '../targets/encryption.ts';
 import { TargetError } from '../targets/error.ts';
 import { openTarget } from '../targets/open.ts';
@@ -38,8 +41,9 @@ export async function findNewest({ settings, clusterId, markers, forced, rolledB
 			: [[{ importedAt: now, revision: rolledBackTo, stateAt: null }]];
 	if (unrecorded.length > 0) {
 		const archived = (await raw.list(FOLDER)).flatMap(({ name }) => parseName(unencryptedName(name)) ?? []);
+		const contents = { chains: lastIndexesOf(archived), others: await listOtherClusters(raw, clusterId) };
 		for (const each of unrecorded) {
-			await recordRestore(raw, { clusterId, backups, now, markers: each }, lastIndexesOf(archived));
+			await recordRestore(raw, { clusterId, backups, now, markers: each }, contents);
 		}
 		return null;
 	}
@@ -47,6 +51,18 @@ export async function findNewest({ settings, clusterId, markers, forced, rolledB
 		({ restoredAt, isEncrypted }) => restoredAt === lastRestoreAt(restores) && isEncrypted === (settings.keyFile !== ''),
 	);
 	return newest === undefined ? null : { ...newest, lastDated: lastDatedOf(all) };
+}
+
+/** Returns null if the listing fails, because a folder that belongs to another user must not stop this cluster's backups. */
+async function listOtherClusters(raw: BackupTarget, clusterId: string): Promise<readonly string[] | null> {
+	try {
+		return (await readBackups(raw, SNAPSHOTS, [])).filter((backup) => backup.clusterId !== clusterId).map(({ name }) => unencryptedName(name));
+	} catch (error) {
+		if (!(error instanceof TargetError)) {
+			throw error;
+		}
+		return null;
+	}
 }
 
 /** Lists all backups at the target, including those of other clusters. Encrypted backups are listed even if no key is configured. */
@@ -89,10 +105,12 @@ export async function verifyBackup({ where, name, folder, restores }: VerifyJob)
 async function choose(where: TargetSource, wanted: string) {
 	const settings = settingsOf(where);
 	const { target, raw } = await openTarget(settings);
-	const backups = (await readBackups(raw, SNAPSHOTS, await readRestores(raw))).map(withoutSuffix);
+	const restores = await readRestores(raw);
+	const backups = (await readBackups(raw, SNAPSHOTS, restores)).map(withoutSuffix);
 	const hasKey = settings.keyFile !== '';
-	const choice = { location: target.location, backups, readable: backups.filter(({ isEncrypted }) => isEncrypted === hasKey) };
-	const found = wanted === LATEST ? selectLatest(choice) : selectByName(wanted, choice);
+	const readable = backups.filter(({ isEncrypted }) => isEncrypted === hasKey);
+	const choice = { target, restores, backups, readable, runningCluster: ('settings' in where && where.runningCluster) || null };
+	const found = wanted === LATEST ? await selectLatest(choice) : selectByName(wanted, choice);
 	if (found !== null) {
 		return { target, found };
 	}
@@ -102,7 +120,10 @@ async function choose(where: TargetSource, wanted: string) {
 }
 
 interface Choice {
-	readonly location: string;
+	readonly target: BackupTarget;
+	readonly restores: readonly RecordedRestore[];
+	/** The cluster of the member that started the job, if a member did. */
+	readonly runningCluster: string | null;
 	/** Oldest first. */
 	readonly backups: readonly PlacedBackup[];
 	/** The encrypted backups if a key is configured, and otherwise the unencrypted ones. */
@@ -110,20 +131,22 @@ interface Choice {
 }
 
 /** Returns null if there is no readable backup. Throws if the choice is ambiguous, or if the newest backup is not readable. */
-function selectLatest({ location, backups, readable }: Choice): ChosenBackup | null {
-	const last = readable.at(-1);
-	if (last === undefined) {
+async function selectLatest(choice: Choice): Promise<ChosenBackup | null> {
+	const { target, backups, readable } = choice;
+	const clusters = [...new Set(readable.map(({ clusterId }) => clusterId))];
+	if (clusters[0] === undefined) {
 		return null;
 	}
-	const clusters = new Set(readable.map(({ clusterId }) => clusterId));
-	if (clusters.size > 1) {
-		throw new TargetError('missing', `${location} has backups of ${clusters.size} clusters (${[...clusters].join(', ')}): specify a backup by name`);
-	}
-	const current = backups.filter(({ clusterId, isAbandoned }) => clusterId === last.clusterId && !isAbandoned);
+	const { cluster, warnings } = clusters.length === 1 ? { cluster: clusters[0], warnings: [] } : await selectCluster(clusters, choice);
+	const own = backups.filter(({ clusterId }) => clusterId === cluster);
+	const current = own.filter(({ isAbandoned }) => !isAbandoned);
 	const newest = current.at(-1);
 	if (newest === undefined) {
-		const all = `all backups in ${location} belong to a history that was abandoned by a restore`;
-		throw new TargetError('missing', `${all}: to use one anyway, specify its name, such as ${last.name}`);
+		const all = `all backups in ${target.location} belong to a history that was abandoned by a restore`;
+		throw new TargetError(
+			'missing',
+			`${all}: to use one anyway, specify its name, such as ${(own.findLast((backup) => readable.includes(backup)) ?? own.at(-1))?.name}`,
+		);
 	}
 	if (!readable.includes(newest)) {
 		const remedy = newest.isEncrypted ? 'is encrypted: set --backup-key-file' : 'is not encrypted: omit --backup-key-file';
@@ -132,7 +155,36 @@ function selectLatest({ location, backups, readable }: Choice): ChosenBackup | n
 	const rival = lastDatedOf(current.filter(({ restoredAt, at }) => restoredAt === newest.restoredAt && at > newest.at));
 	const cause = 'Either a clock was wrong, or the cluster was restored and did not record it. In the second case, specify a backup by name';
 	const conflict = rival === null ? [] : [`${newest.name} has the highest revision, but ${rival.name} has a later date. ${cause}`];
-	return { ...newest, warnings: [...(isInFuture(newest.at, Date.now()) ? [futureWarning(newest.name)] : []), ...conflict] };
+	return { ...newest, warnings: [...warnings, ...(isInFuture(newest.at, Date.now()) ? [futureWarning(newest.name)] : []), ...conflict] };
+}
+
+interface SelectedCluster {
+	readonly cluster: string;
+	readonly warnings: readonly string[];
+}
+
+/** Returns the cluster that has replaced the others in a restore. Throws if there is none. */
+async function selectCluster(clusters: readonly string[], { target, restores, backups, runningCluster }: Choice): Promise<SelectedCluster> {
+	const archiver = await readArchiverRecord(target);
+	const sightings: readonly Sighting[] = [
+		...(archiver === null ? [] : [{ clusterId: archiver.cluster, at: archiver.covered }]),
+		...(runningCluster === null ? [] : [{ clusterId: runningCluster, at: Number.POSITIVE_INFINITY }]),
+	];
+	const succession = successionOf(backups, restores, sightings);
+	const several = `${target.location} has backups of ${clusters.length} clusters (${clusters.join(', ')})`;
+	if (succession.kind === 'unrelated') {
+		throw new TargetError('ambiguous', `${several}: specify a backup by name`);
+	}
+	const { clusterId: cluster, writtenAt } = succession.restore;
+	const restored = `was restored at ${new Date(writtenAt).toISOString()}`;
+	if (succession.kind === 'concurrent') {
+		const why = `${cluster} ${restored}, but ${succession.running} has kept running`;
+		throw new TargetError('ambiguous', `${several}: specify a backup by name. ${why}. If that was a rehearsal, remove ${folderOf(cluster)}`);
+	}
+	// Until the original cluster writes to the target again, nothing there distinguishes a rehearsal from a real restore.
+	const remedy =
+		"If that was a rehearsal, specify a backup by name. Otherwise, move the other clusters' folders out of the target to end this warning";
+	return { cluster, warnings: cluster === runningCluster ? [] : [`${several}. The latest backup is from ${cluster}, which ${restored}. ${remedy}`] };
 }
 
 /** Returns null if no backup matches. Throws if several do. */
@@ -142,7 +194,7 @@ function selectByName(wanted: string, { readable }: Choice): ChosenBackup | null
 	const exact = found.find(({ name }) => name === pattern);
 	if (exact === undefined && found.length > 1) {
 		throw new TargetError(
-			'missing',
+			'ambiguous',
 			`${JSON.stringify(wanted)} matches ${found.length} backups, such as ${found[0]?.name}: specify more of the name`,
 		);
 	}

@@ -62,8 +62,8 @@ class Target {
 	}
 
 	/** Does what a new leader does. */
-	async lead(markers: readonly RestoreMarker[], rolledBackTo: number | null = null): Promise<void> {
-		await findNewest({ task: 'newest', settings: this.#settings, clusterId: 'a1', markers, forced: [], rolledBackTo });
+	async lead(markers: readonly RestoreMarker[], rolledBackTo: number | null = null, clusterId = 'a1'): Promise<void> {
+		await findNewest({ task: 'newest', settings: this.#settings, clusterId, markers, forced: [], rolledBackTo });
 	}
 
 	/** Does what a leader does after --force-new-cluster. */
@@ -81,8 +81,20 @@ class Target {
 		return backups.map(({ revision, isAbandoned }) => (isAbandoned === true ? -revision : revision));
 	}
 
-	latest() {
-		return getBackup({ task: 'get', where: { settings: this.#settings }, name: 'latest', file: join(this.#settings.target, 'latest.db') });
+	/** Records a restore of a backup of `from` as the cluster `to`, and returns the name of the restored cluster's first backup. */
+	async restore(hour: number, { from, to }: { readonly from: string; readonly to: string }): Promise<string> {
+		await this.lead([{ ...marker(hour, 10 - hour), origin: from }], null, to);
+		return this.add(hour, 10 - hour, { clusterId: to });
+	}
+
+	/** Writes the heartbeat of the cluster's log archiver. */
+	beat(hour: number, cluster: string): void {
+		mkdirSync(join(this.#settings.target, 'moments'));
+		writeFileSync(join(this.#settings.target, 'moments', 'keeper'), JSON.stringify({ format: 1, cluster, covered: NOW + hour * HOUR }));
+	}
+
+	latest(member: { readonly runningCluster?: string } = {}) {
+		return getBackup({ task: 'get', where: { settings: this.#settings, ...member }, name: 'latest', file: join(this.#settings.target, 'latest.db') });
 	}
 }
 
@@ -106,6 +118,55 @@ test('backups: latest: an older backup is not chosen because the newest one is e
 	target.add(-2, 3);
 	target.add(-1, 4, { suffix: '.age' });
 	await assert.rejects(target.latest(), /is encrypted: set --backup-key-file/);
+});
+
+/** Returns a target with a backup of a1, and one of b2, which was restored from it. */
+async function restoredWithNewId(): Promise<{ readonly target: Target; readonly restored: string }> {
+	const target = new Target();
+	target.add(-9, 50);
+	return { target, restored: await target.restore(-3, { from: 'a1', to: 'b2' }) };
+}
+
+const KEPT_RUNNING = { kind: 'ambiguous', message: /b2 was restored at \S+, but a1 has kept running/ };
+
+test('backups: latest: follows a restore to a new cluster ID, with a warning about rehearsals', async () => {
+	const { target, restored } = await restoredWithNewId();
+	target.beat(-4, 'a1');
+	const { name, warnings } = await target.latest();
+	assert.deepEqual([name, /If that was a rehearsal/.test(warnings?.join() ?? '')], [restored, true]);
+});
+
+test('backups: latest: follows the last of several restores, also back to an earlier cluster ID', async () => {
+	const { target } = await restoredWithNewId();
+	const sibling = await target.restore(-2, { from: 'a1', to: 'c3' });
+	assert.equal((await target.latest()).name, sibling);
+	const first = await target.restore(-1, { from: 'c3', to: 'a1' });
+	assert.equal((await target.latest()).name, first);
+});
+
+test('backups: latest: a rehearsal is refused once the original has made another backup, whatever its date', async () => {
+	const { target } = await restoredWithNewId();
+	target.add(-8, 51);
+	await assert.rejects(target.latest(), KEPT_RUNNING);
+});
+
+test('backups: latest: a rehearsal is refused once the original has archived its log again', async () => {
+	const { target } = await restoredWithNewId();
+	target.beat(1, 'a1');
+	await assert.rejects(target.latest(), KEPT_RUNNING);
+});
+
+test('backups: latest: a member of the original never chooses the backup of a rehearsal', async () => {
+	const { target } = await restoredWithNewId();
+	await assert.rejects(target.latest({ runningCluster: 'a1' }), KEPT_RUNNING);
+});
+
+test('backups: latest: a restore does not replace an unrelated cluster', async () => {
+	const target = new Target();
+	target.add(-9, 50);
+	target.add(-9, 50, { clusterId: 'c3' });
+	await target.restore(-3, { from: 'a1', to: 'b2' });
+	await assert.rejects(target.latest(), { kind: 'ambiguous', message: /has backups of 3 clusters .*: specify a backup by name$/ });
 });
 
 test('backups: restores: histories are separated by the listing at each restore, whatever the dates', async () => {
