@@ -51,8 +51,13 @@ export function replay(survivor: Survivor, certain: Index): Replayed {
 	}
 }
 
+/** A survivor's log, up to the entry `last`. */
+interface ReplayedLog extends Pick<Survivor, 'directory' | 'walDirectory'> {
+	readonly last: { readonly index: Index };
+}
+
 /** Like replay, on a draft of the survivor's store, which then holds the state at the end of the log. */
-export function replayInto(view: DraftView, { directory, walDirectory, last }: Survivor, certain: Index): Replayed {
+export function replayInto(view: DraftView, { directory, walDirectory, last }: ReplayedLog, certain: Index): Replayed {
 	const opened = openReadOnlyLog(directory, walDirectory);
 	try {
 		assert(opened !== null, () => `the log in ${directory} has disappeared`);

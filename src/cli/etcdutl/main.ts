@@ -1,5 +1,5 @@
 /** The process entry point of `etcdutl`: the command tree, and etcdutl's exit codes. Unlike etcdctl, it reads no environment variables. */
-import { type Command, type Context, EXIT, Failure, type Run } from '../../admin/ctl/command.ts';
+import { type Command, type Context, EXIT, Failure, type Flag, type Run } from '../../admin/ctl/command.ts';
 import { helpOf, nameOf } from '../../admin/ctl/help.ts';
 import { Input } from '../../admin/ctl/input.ts';
 import { RESTORE_FLAGS } from '../../admin/ctl/maintenance/flags.ts';
@@ -18,7 +18,10 @@ import { restore, status } from './snapshot.ts';
 /** The exit code that a shell reports for SIGPIPE. */
 const PIPE_CLOSED = 141;
 const FILE = '<filename>';
-const SKIP_WAL = { name: 'skip-wal', type: 'bool', help: 'read only the store of a data directory, without the last writes in its WAL' } as const;
+const WAL_FLAGS: readonly Flag[] = [
+	{ name: 'committed-only', type: 'bool', help: "omit the last entries of a data directory's WAL if they are not known to be committed" },
+	{ name: 'skip-wal', type: 'bool', help: 'read only the store of a data directory, without the last writes in its WAL' },
+];
 
 /** etcdutl's other commands, with the reason why quorate lacks each. */
 const REFUSED: ReadonlyMap<string, string> = new Map([
@@ -50,7 +53,7 @@ const ROOT: Command = {
 			name: 'hashkv',
 			usage: FILE,
 			short: 'Prints the KV history hash of a snapshot file or a data directory',
-			flags: [{ name: 'rev', type: 'int', help: 'maximum revision to hash (default: the latest revision)' }, SKIP_WAL],
+			flags: [{ name: 'rev', type: 'int', help: 'maximum revision to hash (default: the latest revision)' }, ...WAL_FLAGS],
 			load: loaded(hashKv),
 		},
 		{ name: 'help', usage: '[command]', short: 'Prints the help of a command', load: loaded(help) },
@@ -62,10 +65,10 @@ const ROOT: Command = {
 					name: 'restore',
 					usage: `${FILE} [options]`,
 					short: 'Restores a snapshot into a new quorate data directory',
-					flags: [...RESTORE_FLAGS.filter(({ name }) => name !== 'timeout'), SKIP_WAL],
+					flags: [...RESTORE_FLAGS.filter(({ name }) => name !== 'timeout'), ...WAL_FLAGS],
 					load: loaded(restore),
 				},
-				{ name: 'status', usage: FILE, short: 'Shows the hash, revision and size of a snapshot', flags: [SKIP_WAL], load: loaded(status) },
+				{ name: 'status', usage: FILE, short: 'Shows the hash, revision and size of a snapshot', flags: WAL_FLAGS, load: loaded(status) },
 			],
 		},
 		{ name: 'version', short: 'Prints the version of etcdutl', load: loaded(version) },

@@ -1,14 +1,14 @@
 /**
  * Reads the data of a stopped member: the store's checkpoint, with the later entries of the WAL applied in memory.
  *
- * The whole WAL is applied, because a member acknowledges a write before it records that the write is committed. On a sole voter, a restart would
- * commit these entries too. With several voters, the directory alone cannot show which of them were committed.
+ * By default, the whole WAL is applied, because a member acknowledges a write before it records that the write is committed. On a sole voter, a
+ * restart would commit these entries too. With several voters, the directory alone cannot show which of them were committed.
  */
 import { type Context, EXIT, Failure } from '../../admin/ctl/command.ts';
 import { DraftView } from '../../admin/recovery/draft-view.ts';
 import { findOwnWal } from '../../admin/recovery/own-wal.ts';
-import { replayInto } from '../../admin/recovery/replay.ts';
-import { isLogBehindStore, surveyDirectory } from '../../admin/recovery/survivor.ts';
+import { hasUncertainEntries, replayInto } from '../../admin/recovery/replay.ts';
+import { isLogBehindStore, type Survivor, surveyDirectory } from '../../admin/recovery/survivor.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
@@ -35,7 +35,8 @@ export function withStoredData<T>(context: Context, directory: string, work: (vi
 	}
 }
 
-function applyWal({ warn }: Context, directory: string, checkpoint: ReadView): ReadView {
+function applyWal(context: Context, directory: string, checkpoint: ReadView): ReadView {
+	const { warn } = context;
 	try {
 		const walDirectory = findOwnWal(directory, warn);
 		if (walDirectory === null) {
@@ -48,16 +49,7 @@ function applyWal({ warn }: Context, directory: string, checkpoint: ReadView): R
 			return checkpoint;
 		}
 		const survivor = surveyDirectory(directory, () => walDirectory);
-		if (survivor.last.index === survivor.applied.index) {
-			return checkpoint;
-		}
-		const view = new DraftView(checkpoint);
-		const { certain, end, voterSets } = replayInto(view, survivor, survivor.commit);
-		if (certain.index < end.index && voterSets.some((voters) => voters.length > 1)) {
-			const entries = `the WAL's entries after index ${certain.index} (revision ${certain.revision})`;
-			warn(`Warning: ${entries} are included, because they may have been acknowledged. This member had not recorded whether they were committed.`);
-		}
-		return view;
+		return survivor.last.index === survivor.applied.index ? checkpoint : applyEntries(context, survivor, checkpoint);
 	} catch (error) {
 		if (!(error instanceof FatalError || isSystemError(error))) {
 			throw error;
@@ -68,4 +60,23 @@ function applyWal({ warn }: Context, directory: string, checkpoint: ReadView): R
 		warn(`Warning: cannot read the WAL (${reasonOf(error)}). ${consequence}`);
 		return checkpoint;
 	}
+}
+
+function applyEntries({ flags, warn }: Context, survivor: Survivor, checkpoint: ReadView): ReadView {
+	const whole = new DraftView(checkpoint);
+	const replayed = replayInto(whole, survivor, survivor.commit);
+	if (!hasUncertainEntries(replayed)) {
+		return whole;
+	}
+	const { index, revision } = replayed.certain;
+	const entries = `the WAL's entries after index ${index} (revision ${revision})`;
+	const unknown = 'This member had not recorded whether they were committed.';
+	if (!flags.isOn('committed-only')) {
+		warn(`Warning: ${entries} are included, because they may have been acknowledged. ${unknown} To omit them, add --committed-only.`);
+		return whole;
+	}
+	warn(`Warning: ${entries} are omitted, although they may have been acknowledged. ${unknown}`);
+	const committed = new DraftView(checkpoint);
+	replayInto(committed, { ...survivor, last: { index } }, index);
+	return committed;
 }

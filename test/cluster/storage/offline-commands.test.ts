@@ -58,6 +58,10 @@ describe('storage: offline commands: a killed member with a separate WAL directo
 		assert.equal((await json('hashkv', dataDir))['hash'], hash);
 	});
 
+	test('--committed-only omits nothing, because a sole voter commits its whole WAL', async () => {
+		assert.equal((await json('hashkv', dataDir, '--committed-only'))['hash'], hash);
+	});
+
 	test('snapshot restore keeps every put', async () => {
 		await etcdutl('snapshot', 'restore', join(dataDir, 'member/snap/db'), '--skip-hash-check', `--data-dir=${home}/restored`);
 		assert.equal((await json('hashkv', join(home, 'restored')))['hash'], hash);
@@ -106,6 +110,33 @@ test('storage: offline commands: snapshot status counts the puts that a killed f
 		await putKeys(leader);
 		await Promise.all([follower.kill(), leader.kill()]);
 		assert.equal((await json('snapshot', 'status', follower.dataDir))['totalKey'], KEYS);
+	});
+});
+
+describe('storage: offline commands: a leader whose last write reached no follower', () => {
+	const dataDir = join(makeTempDirectory('offline'), 'data');
+	let hash: number;
+
+	before(() =>
+		withCluster(2, { flags: { 'election-timeout': '3000' } }, async (cluster) => {
+			const [leader, follower] = [await cluster.leader(), await cluster.follower()];
+			await putKeys(leader);
+			({ hash } = await leader.client.hashKv());
+			follower.pause();
+			await assert.rejects(leader.client.put('uncommitted', 'value', 2_000));
+			await Promise.all([follower.kill(), leader.kill()]);
+			cpSync(leader.dataDir, dataDir, WITHOUT_SOCKETS);
+		}),
+	);
+
+	test('the write is included by default, and the warning names --committed-only', async () => {
+		const { stdout, stderr } = await etcdutl('snapshot', 'status', dataDir, '-w', 'json');
+		assert.deepEqual([JSON.parse(stdout).totalKey, /add --committed-only/.test(stderr)], [KEYS + 1, true], stderr);
+	});
+
+	test('snapshot restore --committed-only keeps exactly the committed writes', async () => {
+		await etcdutl('snapshot', 'restore', dataDir, '--committed-only', `--data-dir=${dataDir}-restored`);
+		assert.equal((await json('hashkv', `${dataDir}-restored`))['hash'], hash);
 	});
 });
 
