@@ -9,7 +9,11 @@ const FILE = '<filename>';
 
 /** The flags of the commands that create a join token. */
 const INVITATION_FLAGS: readonly Flag[] = [
-	{ name: 'client-urls', type: 'string', help: "client URLs of the new member (default: its peer host, with the other members' scheme and port)" },
+	{
+		name: 'client-urls',
+		type: 'string',
+		help: "client URLs of the new member (default: those of the member that it rebuilds, or else its peer host with the other members' scheme and port)",
+	},
 	{ name: 'join-ttl', type: 'duration', default: '1h', help: 'how long the join token is valid' },
 	{ name: 'pki', type: 'string', help: "`quorate pki` directory from which to issue the new member's certificate" },
 ];
