@@ -1,5 +1,6 @@
 /** Follows the manual's procedure for a clone that has stayed in the cluster in place of its original. */
 // Tier: extended
+// Needs: linux
 import assert from 'node:assert/strict';
 import { readFileSync, renameSync } from 'node:fs';
 import { test } from 'node:test';

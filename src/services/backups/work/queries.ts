@@ -7,9 +7,9 @@ import { readConfigFile } from '../../../config/file-on-disk.ts';
 import type { BackupTargetSettings } from '../../../config/settings/backups.ts';
 import { loadBackupTarget } from '../../../config/sources/borrowed.ts';
 import { ensureDirectory } from '../../../storage/fs/durable-files.ts';
+import { readArchiveHeartbeat } from '../archive-heartbeat.ts';
 import { FOLDER, lastIndexesOf, parseName } from '../archive-names.ts';
 import { futureWarning, isInFuture } from '../clock.ts';
-import { readArchiverRecord } from '../pitr/archiver-record.ts';
 import { lastRestoreAt } from '../restores/lineage.ts';
 import { isRecorded, type RecordedRestore, readRestores, recordRestore } from '../restores/records.ts';
 import { type Sighting, successionOf } from '../restores/succession.ts';
@@ -165,7 +165,7 @@ interface SelectedCluster {
 
 /** Returns the cluster that has replaced the others in a restore. Throws if there is none. */
 async function selectCluster(clusters: readonly string[], { target, restores, backups, runningCluster }: Choice): Promise<SelectedCluster> {
-	const archiver = await readArchiverRecord(target);
+	const archiver = await readArchiveHeartbeat(target);
 	const sightings: readonly Sighting[] = [
 		...(archiver === null ? [] : [{ clusterId: archiver.cluster, at: archiver.covered }]),
 		...(runningCluster === null ? [] : [{ clusterId: runningCluster, at: Number.POSITIVE_INFINITY }]),
