@@ -1,6 +1,6 @@
 /** The operator runs a member by hand as root for a while, and then returns to the service's user. */
 import { page } from '../site/manual.ts';
-import { PREVIOUS, TESTED } from '../site/sandbox.ts';
+import { isLegacy, TESTED } from '../site/sandbox.ts';
 
 export const accident = {
 	async strike({ faults, operator }, server) {
@@ -18,8 +18,8 @@ export const accident = {
 		await runAs('root');
 		faults.keep(4, async () => {
 			await runAs('quorate');
-			// Earlier releases leave their backups to root, and their pages have no remedy.
-			if (TESTED === 'current' && [release, server.release].includes(PREVIOUS)) {
+			// Legacy releases leave their backups to root, and their pages have no remedy.
+			if (!isLegacy(TESTED) && [release, server.release].some(isLegacy)) {
 				await operator.run(page('backups.md').inline('chown'));
 			}
 		});

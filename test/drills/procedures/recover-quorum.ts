@@ -1,6 +1,6 @@
 /** A majority of the machines is lost. The operator recovers from the survivors, and runs the printed commands for new machines. */
 import { page } from '../site/manual.ts';
-import { TESTED } from '../site/sandbox.ts';
+import { isLegacy, TESTED } from '../site/sandbox.ts';
 import { forNewcomer, joinWith } from '../tasks/join.ts';
 
 export const procedure = {
@@ -28,8 +28,8 @@ export const procedure = {
 		clients.acceptLossAfter(Number(/every acknowledged write up to revision (\d+)/.exec(report)?.[1] ?? Number.POSITIVE_INFINITY));
 		const printed = await operator.perform(`echo y | ${recover}`, { on: first });
 		site.report.comment(printed);
-		// Earlier releases continue their log archive across the recovery.
-		if (TESTED === 'current' && site.shape.hasBackups && site.members.some(({ release }) => release !== TESTED)) {
+		// Legacy releases continue their log archive across the recovery.
+		if (!isLegacy(TESTED) && site.shape.hasBackups && site.members.some(({ release }) => isLegacy(release))) {
 			await operator.run(page('upgrades.md').inline('moments/keeper'));
 		}
 		for (const other of others) {

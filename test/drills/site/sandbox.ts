@@ -8,7 +8,10 @@ import { type Release, releaseCommand } from '../../support/members/releases.ts'
 
 /** RELEASE selects an earlier build and its pages. */
 export const TESTED = (process.env['RELEASE'] ?? 'current') as Release;
-export const PREVIOUS: Release = TESTED === '052b9a85' ? '6b736ae3' : '052b9a85';
+/** The newest comes first. */
+const RELEASES: readonly Release[] = ['current', '54ff9dc3', '052b9a85', '6b736ae3'];
+assert.ok(RELEASES.slice(0, -1).includes(TESTED), `RELEASE is ${TESTED}, but must be one of ${RELEASES.slice(0, -1).join(', ')}`);
+export const PREVIOUS = RELEASES[RELEASES.indexOf(TESTED) + 1];
 export const SANDBOX = '/run/drill';
 export const SERVICE_UID = 61_379;
 export const COMPILE_CACHE = cacheFolder('drill-compile-cache');
@@ -33,6 +36,16 @@ printf '#!/bin/sh\\nexec %s/node_modules/.bin/node %s/dist/src/cli/launcher.js "
 chmod -R a+rX "$2"
 chmod a+x "$2/bin/quorate"
 mount --bind -o ro "$1/node_modules" "$2/node_modules"`;
+
+/** True for 0.7.0 and earlier releases. */
+export function isLegacy(release: Release): boolean {
+	return RELEASES.indexOf(release) >= RELEASES.indexOf('052b9a85');
+}
+
+/** The drills work around the known faults of a legacy release, unless it is the tested one. */
+export function hasExcusedFaults({ release }: { readonly release: Release }): boolean {
+	return release !== TESTED && isLegacy(release);
+}
 
 export function installationOf(release: Release): string {
 	return `${SANDBOX}/releases/${release}`;

@@ -7,7 +7,7 @@ import type { Shape } from '../plan.ts';
 import type { Report } from '../report.ts';
 import { degradeLinks, resizeThinLinks } from './links.ts';
 import { Machine } from './machine.ts';
-import { TESTED } from './sandbox.ts';
+import { hasExcusedFaults } from './sandbox.ts';
 import { Server } from './server.ts';
 
 const WORKSTATION = 200;
@@ -78,10 +78,9 @@ export class Site {
 		}
 	}
 
-	/** Call this while the operator is blocked without a fault. A leader of an earlier release can flood thin links, until no write succeeds. */
+	/** Call this while the operator is blocked without a fault. A leader of a legacy release can flood thin links, until no write succeeds. */
 	async maybeWidenLinks(): Promise<void> {
-		const earlier = this.members.filter(({ release }) => release !== TESTED);
-		if (this.#links === 'thin' && (await this.#leaderAmong(earlier)) !== undefined) {
+		if (this.#links === 'thin' && (await this.#leaderAmong(this.members.filter(hasExcusedFaults))) !== undefined) {
 			this.#resizeLinks({ isWide: true });
 		}
 	}
@@ -112,7 +111,7 @@ export class Site {
 
 	#resizeLinks({ isWide }: { readonly isWide: boolean }): void {
 		if (isWide !== this.#areLinksWide) {
-			this.report.comment(isWide ? 'the links are widened, because an earlier release leads' : 'the links are thin again');
+			this.report.comment(isWide ? 'the links are widened, because a legacy release leads' : 'the links are thin again');
 			this.#areLinksWide = isWide;
 			for (const { machine } of this.servers) {
 				resizeThinLinks(machine, { isWide });
