@@ -12,6 +12,8 @@ export class Watcher {
 	#stream: WatchStreamClient | null = null;
 	/** 0 if the keys must be listed first. */
 	revision = 0;
+	/** The client URL of the member that it follows. */
+	endpoint: string | null = null;
 
 	constructor(ledger: Ledger) {
 		this.#ledger = ledger;
@@ -28,6 +30,7 @@ export class Watcher {
 		const channel = new Client(new URL(client.endpoint).host, security, { 'grpc.use_local_subchannel_pool': 1, 'grpc.enable_http_proxy': 0 });
 		const stream = new WatchStreamClient(channel);
 		this.#stream = stream;
+		this.endpoint = client.endpoint;
 		stream.create({ key: Buffer.from(LEDGER_KEYS.from), range_end: Buffer.from(LEDGER_KEYS.to), start_revision: this.revision + 1 });
 		try {
 			for (let isOpen = true; isOpen && !isStopped(); ) {

@@ -10,6 +10,7 @@ export interface PodNetwork {
 }
 
 let podCount = 0;
+let partitionCount = 0;
 
 /** The kernel removes the namespace when the test process exits. */
 export function addPodNetwork(address = `192.0.2.${2 + podCount}`): PodNetwork {
@@ -36,9 +37,11 @@ function ip(options: readonly string[], commands: readonly string[]): void {
 /** Drops all packets between the two groups, until the returned function is called. The test process still reaches both. */
 export function partitionPods(one: readonly PodNetwork[], other: readonly PodNetwork[]): () => void {
 	const nft = ({ namespace }: PodNetwork, input: string) => execFileSync('ip', ['netns', 'exec', namespace, 'nft', '-f', '-'], { input });
+	// Each partition has its own table, so that several can overlap.
+	const table = `table ip partition${++partitionCount}`;
 	const dropFrom = (sources: readonly PodNetwork[]): string => {
 		const addresses = sources.map(({ address }) => address).join(', ');
-		return `table ip partition {\nchain input {\ntype filter hook input priority 0\nip saddr { ${addresses} } drop\n}\n}\n`;
+		return `${table} {\nchain input {\ntype filter hook input priority 0\nip saddr { ${addresses} } drop\n}\n}\n`;
 	};
 	const all = [...one, ...other];
 	for (const pod of all) {
@@ -46,7 +49,7 @@ export function partitionPods(one: readonly PodNetwork[], other: readonly PodNet
 	}
 	return () => {
 		for (const pod of all) {
-			nft(pod, 'delete table ip partition\n');
+			nft(pod, `delete ${table}\n`);
 		}
 	};
 }
