@@ -2,7 +2,7 @@
 import { delay } from '../support/eventually.ts';
 import type { Drill } from './drill.ts';
 import type { Attempt } from './operator.ts';
-import type { Accident, Procedure, Step } from './plan.ts';
+import type { Accident, Leftover, Procedure, Step } from './plan.ts';
 import type { Server } from './site/server.ts';
 
 interface Fault {
@@ -29,6 +29,11 @@ export class Faults {
 
 	get isCalm(): boolean {
 		return this.#active.length === 0;
+	}
+
+	/** True if an accident of the current step needs this leftover. */
+	needs(leftover: Leftover): boolean {
+		return this.#step.accidents.some(({ accident }) => accident.needs === leftover);
 	}
 
 	/** Records a fault that lasts until it blocks the operator or the step ends, but at least for the given time. */

@@ -24,6 +24,9 @@ export interface Shape {
 	readonly links: 'good' | 'lossy' | 'thin';
 }
 
+/** What a procedure can leave behind: the machine of a former member, or the machines of the whole cluster before a restore. */
+export type Leftover = 'oldMachine' | 'oldSite';
+
 export interface Procedure {
 	readonly name: string;
 	/** What the cluster must have. */
@@ -34,15 +37,16 @@ export interface Procedure {
 	readonly restarts: number;
 	/** True if it must not end a member whose disk is nearly full. */
 	readonly freesSpace?: boolean;
-	/** True if it leaves an old machine behind. */
-	readonly retires?: boolean;
+	readonly leaves?: Leftover;
 	run(drill: Drill): Promise<void>;
 }
 
 /** An accident either strikes a server, or changes how a command is run. */
 export interface Accident {
 	readonly name: string;
-	readonly needsOldMachine?: boolean;
+	readonly needs?: Leftover;
+	/** True if it happens only after the procedure. */
+	readonly comesAfter?: boolean;
 	/** Returns false if the accident is impossible now, or excluded by the guarantees. */
 	strike?(drill: Drill, victim: Server): Promise<boolean>;
 	mishandle?(drill: Drill, start: () => Attempt): Promise<Attempt>;
@@ -58,7 +62,7 @@ export const ACCIDENTS: readonly Accident[] = await load('accidents', 'accident'
 const STEPS = 3;
 
 export function applies(accident: Accident, procedure: Procedure): boolean {
-	return accident.needsOldMachine === true ? procedure.retires === true : accident.mishandle === undefined || procedure.commands > 0;
+	return accident.needs === undefined ? accident.mishandle === undefined || procedure.commands > 0 : accident.needs === procedure.leaves;
 }
 
 export function drawPlan(seed: number): { readonly shape: Shape; readonly steps: readonly Step[] } {
@@ -86,8 +90,8 @@ export function drawPlan(seed: number): { readonly shape: Shape; readonly steps:
 
 function drawStep(procedure: Procedure, dice: Dice): Step {
 	const possible = ACCIDENTS.filter((accident) => applies(accident, procedure));
-	const whenOf = ({ mishandle, needsOldMachine }: Accident) => {
-		if (needsOldMachine === true) {
+	const whenOf = ({ mishandle, comesAfter }: Accident) => {
+		if (comesAfter === true) {
 			return 'after';
 		}
 		return mishandle === undefined ? dice.pick(['before', 'before', 'during', 'during', 'after']) : 'during';

@@ -2,7 +2,8 @@
 import { canDetectClones, startStray } from '../tasks/directories.ts';
 
 export const accident = {
-	needsOldMachine: true,
+	needs: 'oldMachine',
+	comesAfter: true,
 	async strike(drill) {
 		const { site, dice } = drill;
 		const old = dice.pick(site.retired);

@@ -8,7 +8,7 @@ import { idOf } from '../tasks/join.ts';
 export const procedure = {
 	commands: 1,
 	restarts: 1,
-	retires: true,
+	leaves: 'oldMachine',
 	async run(drill) {
 		const { site, operator, dice } = drill;
 		const old = dice.pick(site.members);

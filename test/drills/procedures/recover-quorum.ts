@@ -13,7 +13,7 @@ export const procedure = {
 	membersMin: 3,
 	commands: 2,
 	restarts: 2,
-	retires: true,
+	leaves: 'oldMachine',
 	async run(drill) {
 		const { site, operator, clients } = drill;
 		const recovery = page('recovery.md');

@@ -8,6 +8,7 @@ export const procedure = {
 	needs: { hasBackups: true },
 	commands: 1,
 	restarts: 1,
+	leaves: 'oldSite',
 	async run(drill) {
 		const { site, operator, clients } = drill;
 		const backups = page('backups.md');

@@ -5,7 +5,7 @@ import { forNewcomer, joinWith } from '../tasks/join.ts';
 export const procedure = {
 	commands: 1,
 	restarts: 1,
-	retires: true,
+	leaves: 'oldMachine',
 	async run(drill) {
 		const { site, dice } = drill;
 		const old = dice.pick(site.members);

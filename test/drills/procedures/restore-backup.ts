@@ -7,6 +7,7 @@ export const procedure = {
 	needs: { hasBackups: true },
 	commands: 2,
 	restarts: 1,
+	leaves: 'oldSite',
 	async run(drill) {
 		const { revision } = drill.clients.ledger;
 		const name = await backUpNow(drill);

@@ -9,6 +9,7 @@ const OWN_FSYNC_MS = 500;
 export const procedure = {
 	commands: 1,
 	restarts: 1,
+	leaves: 'oldSite',
 	async run(drill) {
 		const { site, operator, dice } = drill;
 		const source = dice.pick(site.members);

@@ -5,6 +5,7 @@ import { restoreAll, revisionHeldBy } from '../tasks/restore.ts';
 export const procedure = {
 	commands: 2,
 	restarts: 1,
+	leaves: 'oldSite',
 	async run(drill) {
 		const { site, operator, dice } = drill;
 		const recovery = page('recovery.md');

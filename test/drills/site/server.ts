@@ -21,6 +21,8 @@ export class Server {
 	joinCommand: string | null = null;
 	/** The `--initial-cluster` flags of the member's first start. */
 	clusterFlags = '';
+	/** The peer URL that the process advertises, if that URL leads to another machine. */
+	foreignPeerUrl: string | null = null;
 
 	constructor(machine: Machine, site: Site) {
 		this.machine = machine;
@@ -64,6 +66,7 @@ export class Server {
 		return printed
 			.replaceAll(/https?:\/\/10\.0\.0\.1:/g, `${this.#site.scheme}://${this.machine.network.address}:`)
 			.replace(/--initial-cluster \S+/, this.#site.clusterFlag)
+			.replace(/(?<=--initial-advertise-peer-urls )\S+/, (own) => this.foreignPeerUrl ?? own)
 			.replace('--name m1', `--name ${this.name}`)
 			.replaceAll('pki/m1.', `pki/${this.machine.host}.`)
 			.replaceAll('/var/lib/quorate', this.dataDir);

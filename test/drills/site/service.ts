@@ -36,7 +36,7 @@ export class Service {
 	constructor(unit: Unit, report: Report) {
 		this.#unit = unit;
 		this.#report = report;
-		report.addLog(unit.machine.host, () => this.#runs.map(({ output }) => output).join('--- started again\n'));
+		report.addLog(unit.machine.host, () => this.wholeLog);
 	}
 
 	get isRunning(): boolean {
@@ -46,6 +46,11 @@ export class Service {
 	/** The log of the latest process. */
 	get log(): string {
 		return this.#runs.at(-1)?.output ?? '';
+	}
+
+	/** The logs of all processes so far. */
+	get wholeLog(): string {
+		return this.#runs.map(({ output }) => output).join('--- started again\n');
 	}
 
 	start(): void {

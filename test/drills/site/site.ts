@@ -25,6 +25,8 @@ export class Site {
 	members: readonly Server[] = [];
 	/** Former members that are switched off, and still have their data. */
 	retired: readonly Server[] = [];
+	/** The machines of the cluster as it was before a restore. They are switched off. */
+	oldSite: readonly Server[] = [];
 	readonly #clients = new Map<string, KvClient>();
 	#links: Shape['links'] = 'good';
 	#areLinksWide = false;

@@ -2,7 +2,8 @@
 import type { Drill } from '../drill.ts';
 import { page } from '../site/manual.ts';
 import type { Server } from '../site/server.ts';
-import { moveAside } from './directories.ts';
+import { copyData, moveAside } from './directories.ts';
+import { newStrangers } from './strangers.ts';
 
 /** Returns a revision that a snapshot of this member must contain from now on. */
 export async function revisionHeldBy({ clients, operator }: Drill, server: Server): Promise<number> {
@@ -13,9 +14,12 @@ export async function revisionHeldBy({ clients, operator }: Drill, server: Serve
 
 /** `printed` is the import command for m1, and `afterImport` has further commands. The restored cluster must have every write up to `revision`. */
 export async function restoreAll(drill: Drill, printed: string, revision: number, afterImport: readonly string[] = []): Promise<void> {
-	const { site, operator, clients } = drill;
+	const { site, operator, clients, faults } = drill;
 	const recovery = page('recovery.md');
 	await operator.stop(site.members);
+	if (faults.needs('oldSite')) {
+		site.oldSite = await newStrangers(drill, (stranger, member) => copyData(drill, member, stranger));
+	}
 	for (const server of site.members) {
 		await moveAside(drill, server);
 		// The error for a directory with data, as after an interrupted import, asks for an empty one.
