@@ -3,7 +3,7 @@ import type { Shape } from '../../test/support/network/packet-network.ts';
 import { CASES as DISK_CASES } from '../disk/cases.ts';
 import { Subject } from '../disk/subject.ts';
 import type { SessionOptions } from '../harness/session.ts';
-import { cachedThenEvicted } from './evicted-wal.ts';
+import { cachedAndEvicted } from './evicted-wal.ts';
 import { catchUp, failOver, healPartition, NEARBY, SHORT_LOG } from './faults.ts';
 import {
 	busyThrottled,
@@ -100,7 +100,7 @@ export const CASES = {
 		systems: RELEASES,
 		volume: { hasLatency: true },
 		prepare: load('mix@full', 6),
-		steps: { '2ms': onDisk(2, cachedThenEvicted(load('mix@500/s', 10))) },
+		steps: { '2ms': onDisk(2, cachedAndEvicted(load('mix@500/s', 10))) },
 	},
 	iops: {
 		systems: COMPARED,

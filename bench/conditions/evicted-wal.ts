@@ -14,19 +14,34 @@ const EVICTION_INTERVAL_MS = 1_000;
 /** With these operands, GNU dd only calls posix_fadvise(POSIX_FADV_DONTNEED) for the whole file. */
 const EVICT_FILES = 'set -e; for file; do dd if="$file" iflag=nocache count=0 status=none; done';
 
-/** Runs `step` with a cached WAL, and then with an evicted one. Figures that do not mention the cache are those of the second run. */
-export function cachedThenEvicted(step: Step): Step {
+/**
+ * Runs `step` once with a cached WAL and once with an evicted one. The order alternates between runs, so that it favors neither. Figures that do not
+ * mention the cache are those of the evicted WAL.
+ */
+export function cachedAndEvicted(step: Step): Step {
+	const measureCached = compacted(afterCaching(step));
+	const measureEvicted = compacted(whileEvicting(step));
+	const runsBySession = new WeakMap<Session, number>();
 	return async (session, scale) => {
-		// Reading the segments undoes the evictions of the previous run.
-		for (const file of segmentFilesOf(session)) {
-			readFileSync(file);
-		}
-		const cached = await compacted(step)(session, scale);
-		const evicted = await compacted(whileEvicting(step))(session, scale);
+		const runs = runsBySession.get(session) ?? 0;
+		runsBySession.set(session, runs + 1);
+		const cachedFirst = runs % 2 === 0 ? await measureCached(session, scale) : null;
+		const evicted = await measureEvicted(session, scale);
+		const cached = cachedFirst ?? (await measureCached(session, scale));
 		const cachedWriteP50 = must(cached.figures.writeP50, 'the write p50 with a cached WAL');
 		const evictedRatio = must(evicted.figures.writeP50, 'the write p50 with an evicted WAL') / cachedWriteP50;
 		const cachedErrors = Object.entries(cached.errors ?? {}).map(([message, count]) => [`cached: ${message}`, count]);
 		return { figures: { ...evicted.figures, cachedWriteP50, evictedRatio }, errors: { ...evicted.errors, ...Object.fromEntries(cachedErrors) } };
+	};
+}
+
+/** Reading the segments undoes earlier evictions. */
+function afterCaching(step: Step): Step {
+	return (session, scale) => {
+		for (const file of segmentFilesOf(session)) {
+			readFileSync(file);
+		}
+		return step(session, scale);
 	};
 }
 
