@@ -85,7 +85,8 @@ describe('cluster: membership: three members', () => {
 		const m5 = await cluster.address('m5');
 		const learner = await mustEtcdctl([follower.clientUrl], ['member', 'add', 'm5', '--learner', '--peer-urls', m5.peerUrl]);
 		const fifth = await cluster.join(m5, initialClusterOf(learner));
-		const refused = await etcdctl([fifth.clientUrl], ['get', 'w/0/0']);
+		// As with etcd 3.4, the client makes 100 attempts before it reports the error.
+		const refused = await etcdctl([fifth.clientUrl], ['--command-timeout=60s', 'get', 'w/0/0']);
 		assert.match(refused.stderr, /^Error: etcdserver: rpc not supported for learner$/m);
 		assert.notEqual(await fifth.client.get('w/0/0', { serializable: true }), null);
 		await promoteLearner(follower.clientUrl, await idOf(cluster, fifth));
