@@ -65,7 +65,7 @@ export const EXIT_CODE_HELP: Readonly<Record<FatalReason, ExitCodeHelp>> = {
 	},
 	member_cloned: {
 		meaning: 'The data directory has run at the same time as another copy of the same member',
-		remedy: `If the other copy is the right one, leave this one stopped. Otherwise, stop the other, move both data directories away, ${REPLACE}.`,
+		remedy: `If the other copy is the right one, leave this one stopped. Otherwise, stop the other, move both data directories away, ${REPLACE}. Give \`member replace\` this member's \`--client-urls\`.`,
 	},
 	actor_died: { meaning: 'A thread exited unexpectedly', remedy: 'Restart the member, and report the failure.' },
 	assertion: { meaning: 'An assertion failed', remedy: REPORT },

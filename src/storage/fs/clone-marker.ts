@@ -48,7 +48,8 @@ export function readForcedIndex(directory: string): number {
 function cloneError(directory: string, cause: string): FatalError {
 	const remedy =
 		'Two copies of a member could split the cluster, so this one stays out. If the other process is the right one, leave this one stopped. ' +
-		"Otherwise, stop the other, move both data directories away, and run 'quorate member replace NAME' (for another address, add NEW_NAME --peer-urls URL). " +
+		"Otherwise, stop the other, move both data directories away, and run 'quorate member replace NAME --client-urls URL' " +
+		'(for another address, add NEW_NAME --peer-urls URL). ' +
 		`Delete ${join(directory, CLONE_MARKER)} only if the other copy will never run again, and has acknowledged no write that this one lacks`;
 	return new FatalError('member_cloned', `--data-dir=${directory} is a clone: ${cause}. ${remedy}`);
 }
