@@ -17,7 +17,7 @@ import type { ActorContext, OpenActor } from '../src/runtime/threads/actor-threa
 import { measureCpuWait } from '../src/server/dashboard/cpu-wait.ts';
 import { openWorkerDashboard } from '../src/server/dashboard/wiring.ts';
 import { openDiagnostics } from '../src/server/diagnostics/wiring.ts';
-import { guardDisk } from '../src/server/disk/wiring.ts';
+import { guardDisk, openDiskGates } from '../src/server/disk/wiring.ts';
 import { factsRoute } from '../src/server/http/facts-route.ts';
 import { maybePromoteSelf, openChanges } from '../src/server/members/wiring.ts';
 import { followMemoryLimit, openPools } from '../src/server/memory/wiring.ts';
@@ -85,7 +85,8 @@ async function openFeatures(context: ApiContext) {
 	const backups = config.backups && (await import('../src/services/backups/wiring.ts')).openBackups(config.backups, context, migration);
 	const changes = openChanges(context);
 	const { account, callers, listen } = await prepareClientPort(context);
-	const v2 = config.enableV2 ? openV2(context, { changes, account }) : [];
+	const diskGates = openDiskGates(context);
+	const v2 = config.enableV2 ? openV2(context, { changes, account, forwarding: diskGates.forwarding }) : [];
 	const isReconciling = workerId === 0 && config.statefulset !== '';
 	const reconciler = isReconciling ? (await import('../src/services/statefulset/wiring.ts')).openReconciler(context) : null;
 	const diagnostics = await openDiagnostics(context);
@@ -115,7 +116,7 @@ async function openFeatures(context: ApiContext) {
 			reconciler?.begin();
 			migration.refresh();
 			const routes = [...diagnostics.routes, facts, ...(backups?.routes ?? []), ...v2];
-			frontEnd = await listen({ changes, migration, routes, writingRoutes: dashboard.routesOf, watchCalls: diagnostics.watch });
+			frontEnd = await listen({ changes, diskGates, migration, routes, writingRoutes: dashboard.routesOf, watchCalls: diagnostics.watch });
 		},
 		leave: async () => reconciler?.depart(),
 		stopAccepting: (): void => {

@@ -180,7 +180,7 @@ groups:
           severity: critical
         annotations:
           summary: "The disk of {{ $labels.instance }} is nearly full."
-          description: "The member rejects puts from its clients, and will exit if the disk fills up. Free disk space."
+          description: "The member will exit if the disk fills up. Free disk space."
 
       - alert: quorateStorageStalled
         expr: quorate_storage_stalled{job=~".*(quorate|etcd).*"} == 1

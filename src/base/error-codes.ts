@@ -143,6 +143,8 @@ export const CODES = {
 	/** This member has a disk problem, and the request was not proposed. */
 	disk_short: own(90, GRPC.unavailable, 'etcdserver: this member is short of disk space; try another member', RETRYABLE),
 	storage_stalled: own(91, GRPC.unavailable, 'etcdserver: the storage of this member is stalled; try another member', RETRYABLE),
+	/** The request was not proposed. The text is followed by the number of keys that can be deleted at a time. */
+	deletion_exceeds_disk: own(92, GRPC.resourceExhausted, 'etcdserver: the deletion does not fit on the disk', REFUSED),
 	stream_evicted: own(172, GRPC.unavailable, 'etcdserver: the stream stalled while other requests were waiting for memory', UNKNOWN),
 	/** While v3 auth is enabled, v2 data may use only part of the storage quota. The write was not proposed. */
 	v2_share_exceeded: own(110, GRPC.resourceExhausted, 'etcdserver: the v2 API has used up its share of the quota', REFUSED),

@@ -48,7 +48,7 @@ export const EXIT_CODE_HELP: Readonly<Record<FatalReason, ExitCodeHelp>> = {
 		meaning: 'A write or fsync failed, so the state of the disk is unknown',
 		remedy: `The disk may be faulty: replace it before restarting. If the data is lost, ${REPLACE}.`,
 	},
-	disk_full: { meaning: 'The disk is full', remedy: 'Free some space and restart the member.' },
+	disk_full: { meaning: 'The disk is full', remedy: 'Free some space, or enlarge the volume, and restart the member.' },
 	log_damaged: { meaning: 'The Raft log is corrupt; the error message gives the location', remedy: REBUILD },
 	log_lost: { meaning: 'The Raft log is missing entries that the member has applied or acknowledged', remedy: REBUILD },
 	store_damaged: {

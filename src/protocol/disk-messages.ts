@@ -4,6 +4,8 @@
 export interface DiskState {
 	/** Free bytes available to the store, minus a safety margin. Negative if less than the margin is free, and null if unknown. */
 	readonly roomBytes: number | null;
+	/** The space that one deletion can use, including the margin. Null unless the member is short of space, or if unknown, as with release 0.8.0. */
+	readonly usableBytes: number | null;
 	/** True if storage has stalled for so long that this member should not become the leader. */
 	readonly isSlow: boolean;
 }

@@ -57,7 +57,7 @@ export const WIRE = {
 	member_status_changed: { tag: 33, fields: ['learner'] },
 	tenants_changed: { tag: 80, fields: [] },
 	storage_stall: { tag: 100, fields: ['milliseconds'] },
-	disk_changed: { tag: 101, fields: ['roomBytes', 'isSlow'] },
+	disk_changed: { tag: 101, fields: ['roomBytes', 'usableBytes', 'isSlow'] },
 	quorum_free_space: { tag: 102, fields: ['roomBytes'] },
 	store_overdue: { tag: 103, fields: ['workerId', 'milliseconds'] },
 	restore_failed: { tag: 34, fields: ['index', 'term'] },

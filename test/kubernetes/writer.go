@@ -1,5 +1,5 @@
 // An application with etcd's client. It puts one key at a time, and prints the outcome of each put.
-// Arguments: the endpoint, the keys' prefix, the timeout, and optionally a folder with ca.crt, tls.crt and tls.key.
+// Arguments: the endpoints with commas between them, the keys' prefix, the timeout, and optionally a folder with ca.crt, tls.crt and tls.key.
 package main
 
 import (
@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"strings"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -18,7 +19,7 @@ import (
 func main() {
 	timeout := must(time.ParseDuration(os.Args[3]))
 	config := clientv3.Config{
-		Endpoints:            os.Args[1:2],
+		Endpoints:            strings.Split(os.Args[1], ","),
 		Logger:               zap.NewNop(),
 		DialKeepAliveTime:    10 * time.Second,
 		DialKeepAliveTimeout: 5 * time.Second,

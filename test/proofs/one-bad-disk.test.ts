@@ -1,11 +1,15 @@
 /**
- * One member's disk is nearly full, or frozen with fsfreeze, under load. Writes through the other members must succeed, and its own clients must get
- * errors. It must not lead, and must recover automatically. Requires root, for real ext4 mounts. cluster/storage/stalled-disk.test.ts is the short version
+ * One member's disk is nearly full, or frozen with fsfreeze, under load. Writes through the other members must succeed. Its own clients must get
+ * errors only if it is frozen. It must not lead, and must recover automatically. Requires root, for real ext4 mounts. cluster/storage/stalled-disk.test.ts is the short version
  * with injected faults.
  */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { execFileSync, spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { before, test } from 'node:test';
 import { CODES } from '../../src/base/error-codes.ts';
+import { makeTempDirectory } from '../support/cleanup.ts';
 import { RpcError } from '../support/clients/grpc-client.ts';
 import { LeaseClient } from '../support/clients/lease-client.ts';
 import { delay, eventually } from '../support/eventually.ts';
@@ -23,6 +27,13 @@ const LEASE_ID = 1n;
 const OBSERVED_MS = 7_000;
 const TWO_THREADS = 'raft+peer+watch+api,log+store';
 const UNAVAILABLE = [CODES.timeout, CODES.timeout_leader_fail, CODES.storage_stalled].map(({ text }) => text);
+
+const GO_WRITERS = 4;
+const WRITER = join(makeTempDirectory('go-writer'), 'writer');
+
+before(() => {
+	execFileSync('go', ['build', '-o', WRITER, '../../kubernetes/writer.go'], { cwd: join(import.meta.dirname, 'streams') });
+});
 
 type Role = 'leader' | 'follower';
 
@@ -53,6 +64,29 @@ async function putThroughEach(members: readonly Member[]): Promise<void> {
 async function pick(cluster: Cluster, role: Role) {
 	const victim = await cluster[role]();
 	return { victim, victimId: (await victim.client.status()).memberId, others: cluster.members.filter((member) => member !== victim) };
+}
+
+/** Runs etcd's Go client with all endpoints during `work`, and returns a line for each put. */
+async function withGoWriters(cluster: Cluster, work: (untilMorePuts: () => Promise<void>) => Promise<void>): Promise<readonly string[]> {
+	const endpoints = cluster.members.map(({ clientUrl }) => clientUrl).join();
+	const outcomes: string[] = [];
+	const writers = Array.from({ length: GO_WRITERS }, (_, i) =>
+		spawn(WRITER, [endpoints, `go/${i}/`, '14s'], { stdio: ['ignore', 'pipe', 'inherit'] }),
+	);
+	for (const { stdout } of writers) {
+		createInterface({ input: stdout }).on('line', (line) => outcomes.push(line));
+	}
+	try {
+		await work(async () => {
+			const count = outcomes.length + GO_WRITERS * PUTS;
+			await eventually(async () => outcomes.length >= count, { what: `${count} puts`, withinMs: 120_000 });
+		});
+	} finally {
+		for (const writer of writers) {
+			writer.kill();
+		}
+	}
+	return outcomes;
 }
 
 async function untilRecovered(cluster: Cluster, victim: Member): Promise<void> {
@@ -104,13 +138,19 @@ async function assertRefusesAndReports(victim: Member): Promise<void> {
 
 for (const placement of ['own', 'single']) {
 	for (const role of ['follower', 'leader'] as const) {
-		test(`one bad disk: ${placement}: a ${role} with 200 MB free rejects its own puts, and the others continue`, () =>
+		test(`one bad disk: ${placement}: a ${role} with 200 MB free fails no put of etcd's Go client`, () =>
 			withDiskCluster({ flags: { placement } }, async (cluster, diskOf) => {
 				const { victim, victimId, others } = await pick(cluster, role);
-				diskOf(victim).fillUpTo(FREE_BYTES);
-				await eventually(async () => (await errorOf(victim.client.put('k', 'v'))).includes(CODES.disk_short.text), { what: 'a rejection' });
-				await untilLedByAnother(others, victimId);
-				await Promise.all([putThroughEach(others), assert.rejects(putThroughEach([victim]))]);
+				const outcomes = await withGoWriters(cluster, async (untilMorePuts) => {
+					await untilMorePuts();
+					diskOf(victim).fillUpTo(FREE_BYTES);
+					await victim.waitForLog('the disk is nearly full');
+					await untilLedByAnother(others, victimId);
+					await untilMorePuts();
+				});
+				const failed = outcomes.filter((line) => !line.startsWith('ok '));
+				console.log(`figure: ${placement}, short ${role}: ${failed.length} of ${outcomes.length} puts failed`);
+				assert.equal(failed.length, 0, failed[0]);
 				assert.match((await http(victim, '/health')).body, /DISK NEARLY FULL/);
 				assert.deepEqual(await others[0]?.client.errors(), []);
 				diskOf(victim).removeBallast();

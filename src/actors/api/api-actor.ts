@@ -300,8 +300,8 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	}
 
 	/** Sets the disk state that the peer actor reports to other members, and that leader placement takes into account. */
-	publishDisk({ roomBytes: freeBytes, isSlow }: DiskState): void {
-		const message = { kind: 'disk_changed', roomBytes: freeBytes, isSlow } as const;
+	publishDisk({ roomBytes: freeBytes, usableBytes, isSlow }: DiskState): void {
+		const message = { kind: 'disk_changed', roomBytes: freeBytes, usableBytes, isSlow } as const;
 		this.#ports.outbox.post('peer', message);
 		this.#ports.outbox.post('raft', message);
 	}

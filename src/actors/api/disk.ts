@@ -1,5 +1,5 @@
 /**
- * Tracks, for one API worker, whether the member's disk is nearly full and whether storage has stalled. The worker rejects requests in either case.
+ * Tracks, for one API worker, whether the member's disk is nearly full and whether storage has stalled. The worker may reject requests in either case.
  * For how the cluster as a whole responds to these conditions, see server/disk/disk-guard.ts.
  */
 import { APPLY_GRACE_MILLISECONDS, RECOVERED_AT_BYTES, SHORT_BELOW_BYTES } from '../../base/disk-thresholds.ts';
@@ -79,7 +79,7 @@ export class WorkerDisk implements DiskView {
 
 	metrics(): readonly Metric[] {
 		return [
-			gauge('quorate_disk_short', '1 while this member rejects puts because its disk is nearly full, otherwise 0.', Number(this.isShort), 'max'),
+			gauge('quorate_disk_short', '1 while the disk of this member is nearly full, otherwise 0.', Number(this.isShort), 'max'),
 			gauge(
 				'quorate_storage_stalled',
 				'1 while this member rejects requests because its storage is unresponsive, otherwise 0.',

@@ -40,7 +40,7 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 	#snapshotsInFlight = 0;
 	readonly #queries = new PendingQueries(() => toRequestId(0, ++this.#queryCount));
 	#queryCount = 0;
-	#disk: DiskState = { roomBytes: null, isSlow: false };
+	#disk: DiskState = { roomBytes: null, usableBytes: null, isSlow: false };
 
 	constructor(ports: PeerActorPorts) {
 		this.#outbox = ports.outbox;
@@ -96,7 +96,7 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 				return;
 			}
 			case 'disk_changed':
-				this.#disk = { roomBytes: message.roomBytes, isSlow: message.isSlow };
+				this.#disk = { roomBytes: message.roomBytes, usableBytes: message.usableBytes, isSlow: message.isSlow };
 				return;
 			case 'discard_snapshot':
 				this.#links.discardSnapshot(message.path);

@@ -8,6 +8,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { AppliedPoint } from '../../protocol/interfaces/store-environment.ts';
+import { readStoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
 import type { StorePorts } from './ports.ts';
 
 /** The limits on the entries that a restart would replay: the time that they took to apply, and their size. */
@@ -74,6 +75,16 @@ export class StoreCheckpoints {
 			this.#waiting = { index: applied.index, proceed };
 			this.synced(this.#synced);
 		});
+	}
+
+	/** Makes all free pages reusable. LMDB reuses the pages that a commit has freed only once a later commit is the durable checkpoint. */
+	releaseFreePages(applied: AppliedPoint): void {
+		if (applied.index <= this.#synced) {
+			const { engine } = this.#ports.environment;
+			engine.commit();
+			engine.write((view) => writeStoreState(view, readStoreState(view)));
+			this.takeNow(applied);
+		}
 	}
 
 	/** Checkpoints synchronously. Returns false, and does nothing, if the WAL is behind. */

@@ -7,6 +7,7 @@
  */
 import { assert, unreachable } from '../../base/assert.ts';
 import { type Index, NO_MEMBER, type Term, workerIdOf } from '../../base/brand.ts';
+import { SHORT_BELOW_BYTES } from '../../base/disk-thresholds.ts';
 import { MILLISECONDS_PER_SECOND, ticksOf } from '../../base/duration.ts';
 import type { EngineReader } from '../../base/engine.ts';
 import type { Steps } from '../../base/jobs/steps.ts';
@@ -388,6 +389,10 @@ export class StoreActor implements Actor<'store'> {
 	}
 
 	#beginLarge(): void {
+		// The deletion was admitted on the assumption that it can use all free pages (server/disk/deletion-gate.ts).
+		if ((this.#options.maintenance.quota.freeBytes() ?? SHORT_BELOW_BYTES) < SHORT_BELOW_BYTES) {
+			this.#checkpoints.releaseFreePages(this.#applied);
+		}
 		const finished = (postponed: readonly (() => void)[]): void => {
 			this.#large = null;
 			for (const work of postponed) {

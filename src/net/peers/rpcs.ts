@@ -152,8 +152,9 @@ export const DISK: PeerRpc<Empty, DiskState> = {
 	keepsConnection: true,
 	handle: (events, _input, respond) => events.onDiskRequest(respond),
 	check: (text) => {
-		const { roomBytes, isSlow } = parseObject(text) ?? {};
-		return (roomBytes === null || typeof roomBytes === 'number') && typeof isSlow === 'boolean' ? { roomBytes, isSlow } : null;
+		const { roomBytes, usableBytes, isSlow } = parseObject(text) ?? {};
+		const isValid = (roomBytes === null || typeof roomBytes === 'number') && typeof isSlow === 'boolean';
+		return isValid ? { roomBytes, usableBytes: typeof usableBytes === 'number' ? usableBytes : null, isSlow } : null;
 	},
 };
 

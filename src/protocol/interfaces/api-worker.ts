@@ -23,7 +23,7 @@ export type LeaderView = RaftRole;
 export interface DiskView {
 	/** Free bytes available to the store, minus a safety margin, or null if unknown. Measured once per second. */
 	readonly roomBytes: number | null;
-	/** True if requests that add data must be rejected with `disk_short`. */
+	/** True if the disk is nearly full. Requests that add data are then rejected, unless a quorum of other voters have space. */
 	readonly isShort: boolean;
 	/** How long a disk operation has been outstanding, or 0 if none is overdue. */
 	readonly waitedMilliseconds: number;

@@ -29,6 +29,8 @@ export interface DiskGuardPorts {
 		publishDisk(disk: DiskState): void;
 		publishQuorumFreeSpace(roomBytes: number | null): void;
 	};
+	/** Measures DiskState.usableBytes. */
+	readonly usableBytes: () => number | null;
 	/** Passes null to `done` if there is no response. */
 	readonly fetchDiskState: (member: MemberRecord, done: (disk: DiskState | null) => void) => void;
 	readonly logger: Logger;
@@ -43,7 +45,7 @@ const TRANSFER_CHECKS = 25;
 export class DiskGuard {
 	readonly #options: DiskGuardOptions;
 	readonly #ports: DiskGuardPorts;
-	#published: DiskState = { roomBytes: null, isSlow: false };
+	#published: DiskState = { roomBytes: null, usableBytes: null, isSlow: false };
 	#logged = { isShort: false, isStalled: false };
 	/** Refreshed only while storage is responsive, because reading the store may block while the disk hangs. */
 	#voters: readonly MemberRecord[] = [];
@@ -85,10 +87,13 @@ export class DiskGuard {
 	/** Reports the disk as slow after half of `handOverMilliseconds`, so that no follower looks healthier than the leader if all disks stall. */
 	#publish(): void {
 		const { worker } = this.#ports;
-		const { roomBytes, isStalled, waitedMilliseconds } = worker.disk;
+		const { roomBytes, isShort, isStalled, waitedMilliseconds } = worker.disk;
+		const before = this.#published;
+		// Querying an unresponsive disk could block this thread.
+		const usableBytes = !isShort ? null : waitedMilliseconds === 0 ? this.#ports.usableBytes() : before.usableBytes;
 		const isSlow = isStalled || waitedMilliseconds >= this.#options.handOverMilliseconds / 2;
-		if (roomBytes !== this.#published.roomBytes || isSlow !== this.#published.isSlow) {
-			this.#published = { roomBytes, isSlow };
+		if (roomBytes !== before.roomBytes || usableBytes !== before.usableBytes || isSlow !== before.isSlow) {
+			this.#published = { roomBytes, usableBytes, isSlow };
 			worker.publishDisk(this.#published);
 		}
 	}
@@ -97,7 +102,7 @@ export class DiskGuard {
 		const { worker, logger } = this.#ports;
 		const { isShort, isStalled, roomBytes } = worker.disk;
 		if (isShort !== this.#logged.isShort) {
-			const message = isShort ? 'the disk is nearly full; refusing puts on this member' : 'the disk has free space again';
+			const message = isShort ? 'the disk is nearly full' : 'the disk has free space again';
 			logger.log(isShort ? 'warn' : 'info', message, { roomBytes });
 		}
 		if (isStalled !== this.#logged.isStalled) {

@@ -1,17 +1,54 @@
-/** Runs the disk guard on an API worker. */
+/** Runs the disk guard on an API worker, and opens the gates that decide on requests while a disk is nearly full. */
 
 import { DISK } from '../../net/peers/rpcs.ts';
+import type { DiskState } from '../../protocol/disk-messages.ts';
+import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
+import type { MemberRecord } from '../../state/members/record.ts';
+import { list } from '../../state/members/table.ts';
+import type { DiskGates } from '../grpc/service-context.ts';
 import type { ApiContext } from '../wiring.ts';
 import { repeat } from '../wiring.ts';
+import { DeletionGate } from './deletion-gate.ts';
 import { DISK_CHECK_MILLISECONDS, DiskGuard } from './disk-guard.ts';
+import { VoterDisks } from './voter-disks.ts';
+import { WriteForwarding } from './write-forwarding.ts';
 
 const LEADER_TRANSFER_MILLISECONDS_MIN = 1_000;
+/** A client's request waits for these queries. */
+const GATE_QUERY_MILLISECONDS = 1_000;
 
 export function guardDisk(context: ApiContext): void {
-	const { config, self, worker, logger, peers, closed } = context;
+	const { config, self, worker, readers, logger } = context;
 	const guard = new DiskGuard(
 		{ selfId: self.memberId, handOverMilliseconds: Math.max(LEADER_TRANSFER_MILLISECONDS_MIN, config.electionTimeout) },
-		{ worker, logger, fetchDiskState: (member, done) => void peers.call(member, DISK, {}).then((disk) => closed.aborted || done(disk)) },
+		{ worker, logger, usableBytes: () => readers.usableBytes(), fetchDiskState: diskStateFetcher(context) },
 	);
 	repeat(context, () => guard.check(), DISK_CHECK_MILLISECONDS);
+}
+
+export function openDiskGates(context: ApiContext): DiskGates {
+	const { config, self, worker, readers, closed } = context;
+	const later = (milliseconds: number, work: () => void): void => fairQueue.later(milliseconds, () => closed.aborted || work());
+	const voters = new VoterDisks({
+		otherVoters: () => worker.reader.read(list).filter(({ id, learner }) => !learner && id !== self.memberId),
+		fetchDiskState: diskStateFetcher(context, GATE_QUERY_MILLISECONDS),
+		now: () => performance.now(),
+	});
+	return {
+		forwarding: new WriteForwarding({ apiWorkers: config.apiLanes, isVoter: () => !worker.isLearner }, { voters, later }),
+		deletions: new DeletionGate(config.name, {
+			reader: () => worker.reader,
+			findPages: (tree, keys) => readers.findPages(tree, keys),
+			deletionBytesMax: () => readers.sizes().deletionBytesMax,
+			ownUsableBytes: () => (worker.isLearner ? null : readers.usableBytes()),
+			awaitApplied: (done) => worker.awaitApplied(done, null),
+			voters,
+			later,
+		}),
+	};
+}
+
+function diskStateFetcher({ peers, closed }: ApiContext, milliseconds?: number) {
+	return (member: MemberRecord, done: (disk: DiskState | null) => void): void =>
+		void peers.call(member, DISK, {}, milliseconds).then((disk) => closed.aborted || done(disk));
 }

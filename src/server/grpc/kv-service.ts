@@ -16,6 +16,7 @@ import { isReadOnly } from '../../state/mvcc/execute.ts';
 import type { DeleteRangeOperation, PutOperation, RangeOperation, TxnOperation } from '../../state/mvcc/operations.ts';
 import { checkIsVoter } from '../auth/gate.ts';
 import type { Served } from '../auth/served-methods.ts';
+import { isDeletionPermitted } from '../disk/deletion-gate.ts';
 import { type FairCaller, FairLimiter } from '../fairness/fair-limiter.ts';
 import { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import { failForTenant } from '../tenants/refusals.ts';
@@ -27,7 +28,7 @@ import { QuotaGate } from './quota-gate.ts';
 import { isGet, sendFoundKey, serveRange, serveResponse } from './range-call.ts';
 import { rangeStreamMethod } from './range-stream.ts';
 import { readSource, writeSource } from './response-source.ts';
-import { failMalformed, failWithCode, type LimitedContext, responderFor } from './service-context.ts';
+import { failMalformed, failWithCode, failWithDetail, type LimitedContext, responderFor } from './service-context.ts';
 import { SortMemory } from './sort-memory.ts';
 import { proposeWrite } from './visibility.ts';
 
@@ -146,22 +147,41 @@ interface Proposed extends Sender {
 }
 
 function propose(context: KvContext, proposed: Proposed, request: Uint8Array, call: RpcCall): void {
-	const { kind, cost, identity, operation } = proposed;
 	if (request.length + ENTRY_OVERHEAD_BYTES > context.options.maxRequestBytes) {
 		failWithCode(call, CODES.request_too_large.code);
-		return;
+	} else if (context.quota.admits(proposed.cost)) {
+		proposeFairly(context, proposed, request, call);
+	} else {
+		context.quota.decide(proposed.cost, (code) => isAccepted(call, code) && proposeFairly(context, proposed, request, call));
 	}
-	if (!context.quota.admits(cost)) {
-		context.quota.refuse((code) => failWithCode(call, code));
-		return;
-	}
+}
+
+function proposeFairly(context: KvContext, proposed: Proposed, request: Uint8Array, call: RpcCall): void {
+	const { kind, identity, operation } = proposed;
 	const begin = (caller: FairCaller): void => {
+		const deletions = context.diskGates?.deletions;
+		if (operation === undefined || deletions === undefined || !deletions.isLarge(operation)) {
+			send(caller, null);
+			return;
+		}
+		deletions.admit({
+			deletion: operation,
+			isPermitted: (view) => isDeletionPermitted({ view, auth: context.tables.of(view), identity }, operation),
+			propose: (settled) => send(caller, settled),
+			refuse: (advice) => {
+				failWithDetail(call, CODES.deletion_exceeds_disk.code, advice);
+				context.writes.leave(caller);
+			},
+		});
+	};
+	const send = (caller: FairCaller, settled: (() => void) | null): void => {
 		// Reserve the tenant's quota only when the request starts, so that queued requests do not hold any.
 		const mayPut = operation !== undefined && operation.kind !== 'delete_range';
 		const admission = mayPut && context.tenants.isOn ? context.tenants.admitPuts(identity, [operation]) : ADMITTED;
 		if (admission.kind === 'refused') {
 			failForTenant(call, admission.refusal);
 			context.writes.leave(caller);
+			settled?.();
 			return;
 		}
 		const respond = responderFor(call);
@@ -173,6 +193,7 @@ function propose(context: KvContext, proposed: Proposed, request: Uint8Array, ca
 			}
 			admission.release();
 			context.writes.leave(caller);
+			settled?.();
 		};
 		proposeWrite(context, kind, request, forCall(call, done), identity);
 	};

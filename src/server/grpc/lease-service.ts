@@ -13,20 +13,23 @@ import {
 	encodeLeaseLeasesResponse,
 	encodeLeaseTimeToLiveResponse,
 } from '../../protocol/etcdpb/lease-codec.ts';
+import { forCall, type ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import { LEASE_COST_BYTES } from '../../state/alarms/check.ts';
 import { checkLeaseList, checkTimeToLive } from '../../state/auth/check-lease.ts';
 import { proposerFor } from '../../state/auth/check-user.ts';
 import type { Identity } from '../../state/auth/identity.ts';
+import type { GrantOperation } from '../../state/lease/execute.ts';
 import { TTL_SECONDS_MAX } from '../../state/lease/ttl-bounds.ts';
 import { LEASES } from '../../state/mvcc/lease-tree.ts';
 import { currentRevision } from '../../state/mvcc/store-state.ts';
 import type { Served } from '../auth/served-methods.ts';
+import { isDeletionPermitted } from '../disk/deletion-gate.ts';
 import { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import { failForTenant } from '../tenants/refusals.ts';
 import { KeepAliveStream } from './lease-keep-alive.ts';
 import { QuotaGate } from './quota-gate.ts';
-import { failMalformed, failWithCode, headerAt, type LimitedContext, responderFor } from './service-context.ts';
+import { failMalformed, failWithCode, failWithDetail, headerAt, type LimitedContext, responderFor } from './service-context.ts';
 import { proposeWrite, whenApplied } from './visibility.ts';
 
 interface LeaseContext extends LimitedContext {
@@ -48,7 +51,6 @@ export function leaseMethods(ports: LimitedContext): Served<'etcdserverpb.Lease'
 	};
 }
 
-/** Applies the minimum TTL and picks any random ID before proposing, so that all members apply the same command. */
 function grant(context: LeaseContext, request: Uint8Array, call: RpcCall, identity: Identity): void {
 	const parsed = decodeLeaseGrant(request);
 	if (parsed === null) {
@@ -59,10 +61,17 @@ function grant(context: LeaseContext, request: Uint8Array, call: RpcCall, identi
 		failWithCode(call, CODES.lease_ttl_too_large.code);
 		return;
 	}
-	if (!context.quota.admits(LEASE_COST_BYTES)) {
-		context.quota.refuse((code) => failWithCode(call, code));
-		return;
+	if (context.quota.admits(LEASE_COST_BYTES)) {
+		proposeGrant(context, parsed, call, identity);
+	} else {
+		context.quota.decide(LEASE_COST_BYTES, (code) =>
+			code === CODES.ok.code ? proposeGrant(context, parsed, call, identity) : failWithCode(call, code),
+		);
 	}
+}
+
+/** Applies the minimum TTL and picks any random ID before proposing, so that all members apply the same command. */
+function proposeGrant(context: LeaseContext, parsed: GrantOperation, call: RpcCall, identity: Identity): void {
 	const chosen = context.tenants.isOn ? context.tenants.admitLease(identity, context.randomId()) : context.randomId();
 	if (typeof chosen !== 'bigint') {
 		failForTenant(call, chosen);
@@ -75,8 +84,23 @@ function grant(context: LeaseContext, request: Uint8Array, call: RpcCall, identi
 }
 
 function revoke(context: LeaseContext, request: Uint8Array, call: RpcCall, identity: Identity): void {
-	if (decodeLeaseRevoke(request) === null) {
+	const deletion = decodeLeaseRevoke(request);
+	if (deletion === null) {
 		failMalformed(call);
+	} else if (context.diskGates?.deletions.isLarge(deletion) === true) {
+		context.diskGates.deletions.admit({
+			deletion,
+			isPermitted: (view) => isDeletionPermitted({ view, auth: context.tables.of(view), identity }, deletion),
+			propose: (settled) => {
+				const respond = responderFor(call);
+				const done: ProposalDone = (code, response) => {
+					respond(code, response);
+					settled();
+				};
+				proposeWrite(context, COMMAND_KIND.lease_revoke, request, forCall(call, done), identity);
+			},
+			refuse: (advice) => failWithDetail(call, CODES.deletion_exceeds_disk.code, advice),
+		});
 	} else {
 		proposeWrite(context, COMMAND_KIND.lease_revoke, request, responderFor(call), identity);
 	}

@@ -2,8 +2,8 @@
  * A fast quota check before a request is proposed. If the request would exceed the quota, the NOSPACE alarm is raised and the request is rejected.
  * The alarm itself is enforced when commands are applied (state/alarms/check.ts).
  *
- * A request that would fill the disk is rejected too, because a failed write stops the member. In that case the alarm is raised only if this member
- * is the only voter, since other voters may still have space (server/disk/disk-guard.ts).
+ * A request that would fill the disk is rejected too, because a failed write stops the member, unless a quorum of other voters have space
+ * (server/disk/write-forwarding.ts). A full disk raises the alarm here only if this member is the only voter (server/disk/disk-guard.ts).
  *
  * Unlike in etcd, the quota applies to the LMDB pages in use, not the file size. Usage is measured every few requests, and before any rejection.
  */
@@ -68,18 +68,28 @@ export class QuotaGate {
 		return true;
 	}
 
-	/** Must be called immediately after `admits` returns false. Tries to raise the alarm if needed, and rejects the request in any case. */
-	refuse(done: (code: number) => void): void {
+	/** Must be called immediately after `admits` returns false. Tries to raise the alarm if needed. Passes 0 if the request may be proposed after all. */
+	decide(cost: number, done: (code: number) => void): void {
 		const { reader, selfSlot } = this.#context.worker;
 		// A nearly full disk raises the alarm here only on the sole voter. A read replica's disk must not stop the cluster's writes.
 		if (!this.#isOverQuota && reader.read(list).some(({ slot, learner }) => !learner && slot !== selfSlot)) {
-			const hasClusterAlarm = reader.read(listAlarms).some(({ kind }) => kind === ALARM.noSpace);
-			done((hasClusterAlarm ? CODES.no_space : CODES.disk_short).code);
+			this.#maybeForward(cost, done);
 			return;
 		}
 		this.#waiting.push(() => done(CODES.no_space.code));
 		if (this.#waiting.length === 1) {
 			this.#raise();
+		}
+	}
+
+	#maybeForward(cost: number, done: (code: number) => void): void {
+		const { worker, diskGates } = this.#context;
+		if (worker.reader.read(listAlarms).some(({ kind }) => kind === ALARM.noSpace)) {
+			done(CODES.no_space.code);
+		} else if (diskGates === undefined) {
+			done(CODES.disk_short.code);
+		} else {
+			diskGates.forwarding.admit(cost, (isAdmitted) => done((isAdmitted ? CODES.ok : CODES.disk_short).code));
 		}
 	}
 

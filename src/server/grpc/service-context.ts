@@ -9,6 +9,8 @@ import type { MemoryPools } from '../../protocol/interfaces/memory-pool.ts';
 import { forCall, type ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import type { RpcCall, RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
 import type { AuthTableCache } from '../../state/auth/auth-table.ts';
+import type { DeletionGate } from '../disk/deletion-gate.ts';
+import type { WriteForwarding } from '../disk/write-forwarding.ts';
 import type { OverloadGuard } from '../overload/overload-guard.ts';
 import type { TenantGate } from '../tenants/tenant-gate.ts';
 import type { MigrationControl } from './migration-control.ts';
@@ -32,6 +34,12 @@ export interface StoreSizes {
 	readonly freeBytes: number | null;
 }
 
+/** The checks that depend on the disks of the other members. */
+export interface DiskGates {
+	readonly forwarding: Pick<WriteForwarding, 'admit'>;
+	readonly deletions: Pick<DeletionGate, 'isLarge' | 'admit'>;
+}
+
 export interface ServicePorts {
 	readonly worker: ApiWorker;
 	readonly storeSizes: () => StoreSizes;
@@ -41,6 +49,8 @@ export interface ServicePorts {
 	readonly later: (milliseconds: number, work: () => void) => void;
 	readonly clock: Clock;
 	readonly pools: MemoryPools;
+	/** If omitted, a member that is short of disk space refuses all puts and no deletions. */
+	readonly diskGates?: DiskGates | undefined;
 	/** If omitted, a migration from etcd is not possible. */
 	readonly migration?: MigrationControl | undefined;
 }

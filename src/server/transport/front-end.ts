@@ -239,13 +239,14 @@ function trafficOf({ urls, serves }: ListenerOptions): FrontEnd['served'] {
 	return urls.map((url) => ({ traffic, url }));
 }
 
-function makeContext(options: FrontEndOptions, { worker, storeSizes, account, clock, migration, pools }: FrontEndPorts): ServiceContext {
+function makeContext(options: FrontEndOptions, { worker, storeSizes, diskGates, account, clock, migration, pools }: FrontEndPorts): ServiceContext {
 	const { maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes } = options;
 	const ids = makeHeaderIds(hexToId(options.clusterId), hexToId(options.memberId));
 	return {
 		worker,
 		tables: account.tables,
 		storeSizes,
+		diskGates,
 		migration,
 		pools,
 		randomId: () => randomBytes(8).readBigUInt64BE() >> 1n || 1n,

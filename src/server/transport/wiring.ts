@@ -19,7 +19,7 @@ import { Callers } from './callers.ts';
 import type { FrontEnd, FrontEndPorts } from './front-end.ts';
 import { openApiFrontEnd } from './front-end.ts';
 
-type Features = Pick<FrontEndPorts, 'changes' | 'migration' | 'routes' | 'writingRoutes' | 'watchCalls'>;
+type Features = Pick<FrontEndPorts, 'changes' | 'diskGates' | 'migration' | 'routes' | 'writingRoutes' | 'watchCalls'>;
 
 /** Reads the keys and certificates, so that an unusable file ends the member before any worker calls `listen`. */
 export async function prepareClientPort(context: ApiContext) {

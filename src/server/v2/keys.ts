@@ -16,6 +16,7 @@ import type { V2Failure } from '../../state/v2/event.ts';
 import { openLargeV2, openV2, tooLarge, V2Listing, type V2Read } from '../../state/v2/read.ts';
 import { encodeV2Request } from '../../state/v2/request-codec.ts';
 import { decodeV2Response, encodeFailure } from '../../state/v2/response-codec.ts';
+import type { WriteForwarding } from '../disk/write-forwarding.ts';
 import type { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import { allowOnly } from '../http/router.ts';
 import type { V2Authorizer, WriteRouting } from './auth/authorizer.ts';
@@ -39,6 +40,8 @@ export interface V2Options {
 	readonly listings?: ResponseScheduler;
 	/** The output pool, for large listings. */
 	readonly pool: MemoryPool;
+	/** If absent, a member that is short of disk space refuses all writes except deletions. */
+	readonly forwarding?: Pick<WriteForwarding, 'admit'> | undefined;
 }
 
 /** A /v2/keys request being processed. */
@@ -220,17 +223,26 @@ function mutate(exchange: Admitted): void {
 	if (body.length > Math.max(FORM_BYTES_MAX, options.maxRequestBytes)) {
 		sendKeyError(exchange, { error: 'invalid_form', cause: CODES.request_too_large.text });
 	} else if (acceptOrRedirect({ ...exchange, routing: exchange.authorizer.routing(exchange.options.writeRouting) }, () => mutate(exchange))) {
-		if (worker.disk.isShort && exchange.request.method !== 'DELETE') {
-			sendRaftError(exchange, CODES.disk_short.code);
-			return;
-		}
+		const isShort = worker.disk.isShort && exchange.request.method !== 'DELETE';
 		const done = (code: number, result: Uint8Array): void => {
 			if (code === CODES.ok.code) {
 				sendTreeResult(exchange, result);
 			} else {
-				sendRaftError(exchange, code);
+				// The share of the v2 API shrinks with this member's free space, so another member may accept the write.
+				sendRaftError(exchange, isShort && code === CODES.v2_share_exceeded.code ? CODES.disk_short.code : code);
 			}
 		};
-		exchange.authorizer.writer(worker).propose(COMMAND_KIND.v2, body, forResponse(exchange.response, done));
+		const decided = (isAdmitted: boolean): void => {
+			if (isAdmitted) {
+				exchange.authorizer.writer(worker).propose(COMMAND_KIND.v2, body, forResponse(exchange.response, done));
+			} else {
+				sendRaftError(exchange, CODES.disk_short.code);
+			}
+		};
+		if (isShort && options.forwarding !== undefined) {
+			options.forwarding.admit(body.length, decided);
+		} else {
+			decided(!isShort);
+		}
 	}
 }

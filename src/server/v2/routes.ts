@@ -43,7 +43,7 @@ export interface V2Worker extends ApiWorker {
 	readonly ticksOfLeader: number;
 }
 
-export interface V2RoutesOptions extends Omit<V2Options, 'reads' | 'listings' | 'pool'>, V2AuthorizerOptions {
+export interface V2RoutesOptions extends Omit<V2Options, 'reads' | 'listings' | 'pool' | 'forwarding'>, V2AuthorizerOptions {
 	readonly tickMilliseconds: number;
 	/** The write timeout. */
 	readonly requestMilliseconds: number;
@@ -67,6 +67,7 @@ export interface V2RoutesPorts {
 	readonly quota?: V2ShareOptions & { readonly sizes: () => V2Sizes };
 	/** The output pool. */
 	readonly pool: V2Options['pool'];
+	readonly forwarding?: V2Options['forwarding'];
 }
 
 const KEYS = '/v2/keys';
@@ -79,7 +80,7 @@ const CHANGEABLE = /^\/v2\/members(?:\/|$)/;
 const TOKEN_BYTES = 16;
 
 export function v2Routes(ports: V2RoutesPorts, options: V2RoutesOptions): readonly HttpRoute[] {
-	const { worker, changes, account, later, workers = new WorkerGroup(), pool, quota } = ports;
+	const { worker, changes, account, later, workers = new WorkerGroup(), pool, quota, forwarding } = ports;
 	const { credentials: passwords, audit, v3Users } = account;
 	const share = quota === undefined ? undefined : new V2QuotaShare(quota, worker, quota.sizes);
 	const authorizer = new V2Authorizer(options, { worker, passwords, v3Users, share });
@@ -94,7 +95,7 @@ export function v2Routes(ports: V2RoutesPorts, options: V2RoutesOptions): readon
 	const discovery = discoveryServiceRoute({ worker, authorizer, newToken: () => randomBytes(TOKEN_BYTES).toString('hex') });
 	const keys = v2Route(
 		{ worker, changes, authorizer, passwords },
-		{ ...options, reads, listings: new ResponseScheduler({ later }, 'sequential'), pool },
+		{ ...options, reads, listings: new ResponseScheduler({ later }, 'sequential'), pool, forwarding },
 	);
 	const redirects = new Redirects(worker, options.requestMilliseconds, workers.times('v2 redirects', 1));
 	const current = ({ path, handle }: HttpRoute): HttpRoute => ({ path, handle: (request, response) => redirects.handle(request, response, handle) });

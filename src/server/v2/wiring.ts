@@ -8,7 +8,7 @@ import { repeat } from '../wiring.ts';
 import type { V2RoutesPorts } from './routes.ts';
 import { v2Routes } from './routes.ts';
 
-export function openV2({ config, worker, workers, readers, pools }: ApiContext, ports: Pick<V2RoutesPorts, 'changes' | 'account'>) {
+export function openV2({ config, worker, workers, readers, pools }: ApiContext, ports: Pick<V2RoutesPorts, 'changes' | 'account' | 'forwarding'>) {
 	const { namesByCertificate, v2AnonymousAccess: anonymousAccess } = config.auth;
 	const sizes = () => ({ ...readers.sizes(), v2Bytes: readers.v2Bytes() });
 	const quota = { quotaBytes: config.quotaBackendBytes, apiWorkers: config.apiLanes, sizes };

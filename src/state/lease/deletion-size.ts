@@ -41,7 +41,7 @@ export function countDeleted(view: ReadView, operations: readonly SizedOperation
 	return count;
 }
 
-function hasRangeDeletion(operation: Operation): boolean {
+export function hasRangeDeletion(operation: Operation): boolean {
 	if (operation.kind === 'txn') {
 		return operation.success.some(hasRangeDeletion) || operation.failure.some(hasRangeDeletion);
 	}

@@ -7,7 +7,7 @@
  *   'K' id u64 key prefix, 0          -> crc u32 | (suffix length u32, suffix)... keys over the length limit that share this prefix
  */
 import { assert } from '../../base/assert.ts';
-import { compareBytes, concatBytes, copyBytes } from '../../base/bytes.ts';
+import { compareBytes, concatBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { ENGINE_KEY_BYTES_MAX, type ReadView, type WriteView } from '../../base/engine.ts';
 import { CRC_BYTES, checkRecord, getRecord, putContent, putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
@@ -65,7 +65,7 @@ export class LeaseTree {
 	}
 
 	attach(view: WriteView, id: bigint, key: Uint8Array): void {
-		const row = this.#rowKey(id, key);
+		const row = this.rowKey(id, key);
 		if (key.length <= this.#limit) {
 			putRecord(view, TREE.leases, row, scratchBytes(CRC_BYTES));
 			return;
@@ -78,7 +78,7 @@ export class LeaseTree {
 	}
 
 	detach(view: WriteView, id: bigint, key: Uint8Array): void {
-		const row = this.#rowKey(id, key);
+		const row = this.rowKey(id, key);
 		if (key.length <= this.#limit) {
 			view.remove(TREE.leases, row);
 			return;
@@ -92,17 +92,19 @@ export class LeaseTree {
 		}
 	}
 
-	/** Visits the keys of a lease in ascending order, until `visit` returns false. The key is valid only during the call. */
-	scanKeys(view: ReadView, id: bigint, visit: (key: Uint8Array) => boolean): void {
-		const lo = prefix(KEY, id);
-		view.scan(TREE.leases, lo, endOfPrefix(lo), (row, bytes) => {
+	/** Visits the keys of a lease in ascending order, starting at `from`, until `visit` returns false. The key is valid only during the call. */
+	scanKeys(view: ReadView, id: bigint, visit: (key: Uint8Array) => boolean, from: Uint8Array = EMPTY_BYTES): void {
+		view.scan(TREE.leases, this.rowKey(id, from), endOfPrefix(prefix(KEY, id)), (row, bytes) => {
 			const key = row.subarray(PREFIX_BYTES);
 			checkRecord(TREE.leases, row, bytes);
 			if (key.length <= this.#limit) {
 				return visit(key);
 			}
 			const shared = key.subarray(0, this.#limit);
-			return decodeSuffixes(bytes).every((suffix) => visit(concatBytes([shared, suffix])));
+			return decodeSuffixes(bytes).every((suffix) => {
+				const whole = concatBytes([shared, suffix]);
+				return compareBytes(whole, from) < 0 || visit(whole);
+			});
 		});
 	}
 
@@ -125,7 +127,7 @@ export class LeaseTree {
 	}
 
 	/** Long keys share a row. The key of a shared row is recognized by its length: one byte more than the longest key of an unshared row. */
-	#rowKey(id: bigint, key: Uint8Array): Uint8Array {
+	rowKey(id: bigint, key: Uint8Array): Uint8Array {
 		const row = new Uint8Array(PREFIX_BYTES + Math.min(key.length, this.#limit + 1));
 		row.set(prefix(KEY, id));
 		// A view of a small array moves its bytes out of the V8 heap, which is slow.

@@ -5,6 +5,7 @@
 import { rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
+import { SHORT_BELOW_BYTES } from '../../base/disk-thresholds.ts';
 import { orNull } from '../../base/reason.ts';
 import { heldPath } from './held-directories.ts';
 
@@ -16,6 +17,13 @@ const FREE_BYTES_MIN = 2 ** 20;
 /** The safety margin, capped at a quarter of the disk. It covers WAL preallocation and the writes between two free-space checks. */
 const MARGIN_BYTES = 256 * 2 ** 20;
 const MARGIN_FRACTION = 1 / 4;
+/** This much of the margin must still be free after all keys have been deleted at once. A deletion may use the rest of it. */
+const AFTER_DELETION_BYTES = MARGIN_BYTES / 2;
+
+/** The statfs type of ext4. It holds back 2% of its blocks, but at most 4,096, even from root (ext4_set_resv_clusters in Linux). */
+const EXT4 = 0xef53;
+const EXT4_HELD_FRACTION = 1 / 50;
+const EXT4_HELD_BLOCKS_MAX = 4_096;
 
 /** statfs types of btrfs, ZFS, bcachefs and NILFS, where an overwrite allocates new blocks and a snapshot retains the old ones. */
 const COPY_ON_WRITE: ReadonlySet<number> = new Set([0x9123683e, 0x2fc12fc1, 0xca451a4e, 0x3434]);
@@ -25,6 +33,9 @@ const FLOOR_FRACTION = 1 / 4;
 /** The result of statfs. */
 export interface FileSystemSpace {
 	readonly bavail: number;
+	/** Includes the blocks that are reserved for root. */
+	readonly bfree?: number;
+	/** 0 if the file system has no size, such as ramfs. */
 	readonly blocks: number;
 	/** The optimal transfer size, which exceeds the block size on some file systems. */
 	readonly bsize: number;
@@ -36,6 +47,8 @@ export interface FileSystemSpace {
 export interface StoreFileSizes {
 	readonly fileBytes: number;
 	readonly usedBytes: number;
+	/** An upper bound of the space that one deletion of all keys needs. */
+	readonly deletionBytesMax: number;
 }
 
 /** An exhausted quota counts as a full disk. libuv has no name for EDQUOT, so the error number is checked too. */
@@ -44,8 +57,9 @@ export function isDiskFull(error: unknown): boolean {
 	return code === 'ENOSPC' || code === 'EDQUOT' || errno === -EDQUOT;
 }
 
+/** Infinite if the file system reports no size. */
 export function freeBytesOf(space: FileSystemSpace): number {
-	return space.bavail * blockBytes(space);
+	return space.blocks === 0 ? Number.POSITIVE_INFINITY : space.bavail * blockBytes(space);
 }
 
 /** Free space minus the margin. The result can be negative. */
@@ -53,10 +67,38 @@ export function headroomBytesOf(space: FileSystemSpace): number {
 	return Math.floor(freeBytesOf(space) - marginBytesOf(space));
 }
 
-/** Like headroomBytesOf, but may also count the store's free pages, which the store reuses before it grows. */
-export function storeHeadroomBytesOf(space: FileSystemSpace, { fileBytes, usedBytes }: StoreFileSizes): number {
-	const countsFreePages = !isCopyOnWrite(space) && freeBytesOf(space) >= FLOOR_FRACTION * marginBytesOf(space);
-	return headroomBytesOf(space) + (countsFreePages ? fileBytes - usedBytes : 0);
+/**
+ * Like headroomBytesOf, but may also count the store's free pages, which the store reuses before it grows. It also leaves the space to delete all
+ * keys at once, because the expiry of a lease that holds them cannot be refused.
+ */
+export function storeHeadroomBytesOf(space: FileSystemSpace, { fileBytes, usedBytes, deletionBytesMax }: StoreFileSizes): number {
+	const marginBytes = marginBytesOf(space);
+	const countsFreePages = !isCopyOnWrite(space) && freeBytesOf(space) >= FLOOR_FRACTION * marginBytes;
+	const keptBytes = Math.max(marginBytes, Math.min(marginBytes, AFTER_DELETION_BYTES) + deletionBytesMax);
+	return Math.floor(freeBytesOf(space) - keptBytes) + (countsFreePages ? fileBytes - usedBytes : 0);
+}
+
+/**
+ * Returns all the space that one transaction of the store can use, or null if that space does not limit a deletion: the store has headroom, or the
+ * file system is of a kind that may compress.
+ */
+export function usableBytesOf(space: FileSystemSpace, sizes: StoreFileSizes, isRoot: boolean): number | null {
+	if (isCopyOnWrite(space) || storeHeadroomBytesOf(space, sizes) >= SHORT_BELOW_BYTES) {
+		return null;
+	}
+	const { bavail, bfree = bavail, blocks, type } = space;
+	const rootBlocks = isRoot && type === EXT4 ? bfree - Math.min(Math.floor(EXT4_HELD_FRACTION * blocks), EXT4_HELD_BLOCKS_MAX) : 0;
+	return Math.max(bavail, rootBlocks) * blockBytes(space) + sizes.fileBytes - sizes.usedBytes;
+}
+
+/**
+ * Returns how large a defragmented copy of the store may become. The copy may take up to half of the free space even within the margin, because it
+ * is the only way to return the store's free pages to the disk. It must not make a member short of space that is not short already.
+ */
+export function copyBytesMaxOf(space: FileSystemSpace, sizes: StoreFileSizes): number {
+	const halfBytes = Math.floor(freeBytesOf(space) / 2);
+	const storeHeadroomBytes = storeHeadroomBytesOf(space, sizes);
+	return Math.max(headroomBytesOf(space), storeHeadroomBytes < SHORT_BELOW_BYTES ? halfBytes : Math.min(halfBytes, storeHeadroomBytes));
 }
 
 export function isCopyOnWrite(space: FileSystemSpace): boolean {
@@ -92,19 +134,31 @@ export function isOutOfQuota(directory: string): boolean {
 	}
 }
 
-/** Returns null if statfs fails. */
+/** Returns null if statfs fails or the file system reports no size. The same applies to the functions below. */
+function measureAt(path: string, measure: (space: FileSystemSpace) => number | null): number | null {
+	const space = orNull(() => statfsSync(path));
+	return space === null || space.blocks === 0 ? null : measure(space);
+}
+
 export function freeBytesAt(path: string): number | null {
-	return orNull(() => freeBytesOf(statfsSync(path)));
+	return measureAt(path, freeBytesOf);
 }
 
-/** Returns the directory's free space minus the margin, which can be negative, or null if statfs fails. */
+/** Returns the directory's free space minus the margin, which can be negative. */
 export function headroomBytesAt(path: string): number | null {
-	return orNull(() => headroomBytesOf(statfsSync(heldPath(path))));
+	return orNull(() => measureAt(heldPath(path), headroomBytesOf));
 }
 
-/** Returns null if statfs fails. */
 export function storeHeadroomBytesAt(path: string, sizes: StoreFileSizes): number | null {
-	return orNull(() => storeHeadroomBytesOf(statfsSync(path), sizes));
+	return measureAt(path, (space) => storeHeadroomBytesOf(space, sizes));
+}
+
+export function usableBytesAt(path: string, sizes: StoreFileSizes): number | null {
+	return measureAt(path, (space) => usableBytesOf(space, sizes, process.geteuid?.() === 0));
+}
+
+export function copyBytesMaxAt(path: string, sizes: StoreFileSizes): number | null {
+	return orNull(() => measureAt(heldPath(path), (space) => copyBytesMaxOf(space, sizes)));
 }
 
 /** Returns the lower of the store's headroom and that of the WAL's disk. `walDirectory` is null if the WAL is in the data directory. */

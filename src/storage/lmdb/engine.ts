@@ -190,6 +190,11 @@ export class LmdbReader implements EngineReader {
 		}
 	}
 
+	/** Like `read`, but may be called during another read or a write, whose transaction it then uses. */
+	readNested<T>(work: (view: ReadView) => T): T {
+		return this.state === 'reading' || this.state === 'writing' ? work(this.#view) : this.read(work);
+	}
+
 	/** Resets the thread's read transaction, which would otherwise not see later commits of other threads. */
 	protected renew(): void {
 		this.root.resetReadTxn();
@@ -239,7 +244,7 @@ export class LmdbReader implements EngineReader {
 
 	/** Returns the number of records in each tree. */
 	recordCounts(): readonly number[] {
-		return this.read(() => this.trees.map((tree) => (tree.getStats() as PageCounts).entryCount));
+		return this.readNested(() => this.trees.map((tree) => (tree.getStats() as PageCounts).entryCount));
 	}
 
 	/** Returns the size of the pages that one tree uses. */

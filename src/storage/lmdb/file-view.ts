@@ -76,6 +76,31 @@ export class LmdbFileView implements ReadView {
 		});
 	}
 
+	/** Returns the numbers of the pages on the paths to the keys, which must be in ascending order. It reads only branch pages. */
+	findPages(tree: Tree, keys: readonly Uint8Array[]): readonly number[] {
+		const { root, depth } = this.#record(tree);
+		return root === null ? [] : this.#pagesBelow(root, depth - 1, keys);
+	}
+
+	#pagesBelow(number: number, height: number, keys: readonly Uint8Array[]): readonly number[] {
+		if (height === 0) {
+			return [number];
+		}
+		const page = new TreePage();
+		page.load(this.#file, number);
+		const pages = [number];
+		let lo = 0;
+		for (let i = 0; i < page.count && lo < keys.length; i++) {
+			const end = i + 1 < page.count ? page.key(i + 1) : null;
+			const hi = end === null ? keys.length : partitionPoint(lo, keys.length, (at) => compareBytes(keys[at] as Uint8Array, end) < 0);
+			if (hi > lo) {
+				pages.push(...this.#pagesBelow(page.child(i), height - 1, keys.slice(lo, hi)));
+			}
+			lo = hi;
+		}
+		return pages;
+	}
+
 	#record(tree: Tree): TreeRecord {
 		return must(this.#trees[tree] ?? null, `tree ${tree}`);
 	}

@@ -1,12 +1,16 @@
 /** Opens the store for an API worker, as a read-only handle to the LMDB environment that the store actor has already opened. */
+import fs from 'node:fs';
 import { join } from 'node:path';
 import { must } from '../../base/assert.ts';
+import type { Tree } from '../../base/engine.ts';
 import { STORE_MAP_BYTES } from '../../base/limits.ts';
 import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import type { ReaderProvider } from '../../protocol/interfaces/reader-provider.ts';
-import { storeHeadroomBytesAt, withWalHeadroom } from '../fs/full-disk.ts';
+import { type StoreFileSizes, storeHeadroomBytesAt, usableBytesAt, withWalHeadroom } from '../fs/full-disk.ts';
 import { heldPath } from '../fs/held-directories.ts';
 import { type LmdbReader, openLmdbReader } from './engine.ts';
+import { LmdbFileView } from './file-view.ts';
+import { storeSizesOf } from './store-sizes.ts';
 
 export class LmdbReaders implements ReaderProvider {
 	readonly #storeDirectory: string;
@@ -31,9 +35,28 @@ export class LmdbReaders implements ReaderProvider {
 	}
 
 	/** Sizes of the most recently opened generation. */
-	sizes(): { readonly fileBytes: number; readonly usedBytes: number; readonly freeBytes: number | null } {
-		const sizes = must(this.#newest, 'an open generation').sizes();
+	sizes(): StoreFileSizes & { readonly freeBytes: number | null } {
+		const sizes = storeSizesOf(must(this.#newest, 'an open generation'));
 		return { ...sizes, freeBytes: withWalHeadroom(storeHeadroomBytesAt(this.#storeDirectory, sizes), this.#walDirectory) };
+	}
+
+	/** See DiskState.usableBytes. */
+	usableBytes(): number | null {
+		return usableBytesAt(this.#storeDirectory, storeSizesOf(must(this.#newest, 'an open generation')));
+	}
+
+	/** Returns the pages on the paths to the sorted keys. The caller must be in a read transaction, which keeps the pages from being reused. */
+	findPages(tree: Tree, keys: readonly Uint8Array[]): readonly number[] {
+		if (keys.length === 0) {
+			return [];
+		}
+		const file = join(this.path, 'data.mdb');
+		const descriptor = fs.openSync(file, 'r');
+		try {
+			return new LmdbFileView(descriptor, file, STORE_TREE_NAMES).findPages(tree, keys);
+		} finally {
+			fs.closeSync(descriptor);
+		}
 	}
 
 	/** Returns the used bytes that belong to the v2 API: keys, users, events and deadlines. */

@@ -10,8 +10,9 @@ import { FatalError } from '../../base/exit-codes.ts';
 import type { DefragmentFailure } from '../../protocol/defragment-messages.ts';
 import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
 import { asDiskFault, removeInBackground } from '../fs/durable-files.ts';
-import { headroomBytesAt, isDiskFull } from '../fs/full-disk.ts';
+import { copyBytesMaxAt, isDiskFull } from '../fs/full-disk.ts';
 import { oncePerInterval } from '../fs/snapshot-progress.ts';
+import { storeSizesOf } from '../lmdb/store-sizes.ts';
 import type { StoreCurrent } from './current.ts';
 import type { GenerationOptions, StoreGeneration } from './generation.ts';
 import { runJob } from './jobs.ts';
@@ -42,10 +43,11 @@ export class DefragmentRun {
 
 	/** Fails if the disk has no space for the copy. */
 	static begin(former: Former, next: Next, currentFile: StoreCurrent): DefragmentRun | DefragmentFailure {
-		const { usedBytes } = former.store.engine.sizes();
-		const headroom = headroomBytesAt(currentFile.directory) ?? usedBytes;
-		if (headroom < usedBytes) {
-			return { isDiskFull: true, text: `the copy needs ${usedBytes} bytes of disk space, but only ${Math.max(0, headroom)} are available` };
+		const sizes = storeSizesOf(former.store.engine);
+		const { usedBytes } = sizes;
+		const bytesMax = copyBytesMaxAt(currentFile.directory, sizes) ?? usedBytes;
+		if (bytesMax < usedBytes) {
+			return { isDiskFull: true, text: `the copy needs ${usedBytes} bytes of disk space, but only ${bytesMax} are available` };
 		}
 		try {
 			return new DefragmentRun(former, next, currentFile);

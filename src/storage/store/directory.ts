@@ -23,6 +23,7 @@ import { storeHeadroomBytesAt } from '../fs/full-disk.ts';
 import { heldPath } from '../fs/held-directories.ts';
 import { removeGradually } from '../fs/remove-gradually.ts';
 import { logProgress } from '../fs/snapshot-progress.ts';
+import { storeSizesOf } from '../lmdb/store-sizes.ts';
 import { StoreCurrent } from './current.ts';
 import { DefragmentRun } from './defragment-run.ts';
 import { type GenerationOptions, NOTHING_APPLIED, StoreGeneration, type StoreSettings } from './generation.ts';
@@ -138,7 +139,7 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 
 	/** Returns the disk space available to the store, minus a margin, or null if it is unknown. */
 	headroomBytes(): number | null {
-		return storeHeadroomBytesAt(this.path, this.#current.engine.sizes());
+		return storeHeadroomBytesAt(this.path, storeSizesOf(this.#current.engine));
 	}
 
 	/** Database size, LMDB commit and checkpoint metrics, under etcd's names. */

@@ -6,7 +6,7 @@ import { EngineCopy } from '../../base/engine-copy.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
 import { asDiskFault } from '../fs/durable-files.ts';
-import { headroomBytesAt } from '../fs/full-disk.ts';
+import { freeBytesAt, headroomBytesAt } from '../fs/full-disk.ts';
 import type { LmdbEngine } from '../lmdb/engine.ts';
 import { type GenerationOptions, StoreGeneration } from './generation.ts';
 
@@ -22,6 +22,8 @@ export class OnlineCopy {
 	readonly #source: LmdbEngine;
 	readonly #directory: string;
 	readonly #copy: EngineCopy;
+	/** Within the margin, the copy is given up once less than this is free: half of the free space at its start. */
+	readonly #freeBytesMin: number;
 	#committedBytes = 0;
 	#syncedBytes = 0;
 	#isSyncing = false;
@@ -31,6 +33,7 @@ export class OnlineCopy {
 		this.#source = source;
 		this.#directory = options.directory;
 		this.target = StoreGeneration.create(options);
+		this.#freeBytesMin = (freeBytesAt(options.directory) ?? 0) / 2;
 		this.#copy = new EngineCopy({ source, target: this.target.engine }, options.trees.length);
 		source.observeWrites((tree, key, valueBytes) => this.#copy.written(tree, key, valueBytes));
 	}
@@ -51,7 +54,7 @@ export class OnlineCopy {
 		}
 		if (copy.writtenBytes - this.#committedBytes >= COMMIT_BYTES) {
 			// The member needs the remaining space more than the copy does.
-			if ((headroomBytesAt(this.#directory) ?? 1) <= 0) {
+			if ((headroomBytesAt(this.#directory) ?? 1) <= 0 && (freeBytesAt(this.#directory) ?? 0) <= this.#freeBytesMin) {
 				throw new FatalError('disk_full', 'the disk is nearly full');
 			}
 			this.target.engine.commit();

@@ -12,6 +12,7 @@ import path from 'node:path';
 import { after, test } from 'node:test';
 import { EXIT_CODES } from '../../../src/base/exit-codes.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
+import { EtcdCaller } from '../../support/clients/etcd-caller.ts';
 import { RpcError } from '../../support/clients/grpc-client.ts';
 import { eventually } from '../../support/eventually.ts';
 import { isFullForm } from '../../support/full-form.ts';
@@ -101,4 +102,36 @@ test('storage: full disk: if the disk fills up anyway, the member exits with dis
 	}
 	member.client.close();
 	await member.stop();
+});
+
+test('storage: full disk: a running member defragments a store of 5 MB with 21 MiB free', async () => {
+	const member = await startMember({ dataDir: path.join(mounted, 'm3'), flags: { 'value-compression': 'off' } });
+	const caller = new EtcdCaller(member.clientUrl, null);
+	const ballast = path.join(mounted, 'ballast');
+	for (let i = 0; i < 5; i++) {
+		await member.client.put(`large/${i}`, '.'.repeat(VALUE_BYTES), DEADLINE_MS);
+	}
+	await member.stop();
+	const { bavail, bsize } = statfsSync(mounted);
+	assert.equal(spawnSync('fallocate', ['-l', String(bavail * bsize - 21 * MIB), ballast]).status, 0, 'the file system is filled');
+	await member.start();
+	try {
+		await caller.call('Maintenance/Defragment', {}, DEADLINE_MS);
+	} finally {
+		caller.close();
+		await member.kill();
+		rmSync(ballast);
+	}
+});
+
+test('storage: full disk: a file system that reports no size accepts puts', async (t) => {
+	const directory = makeTempDirectory('no-size');
+	assert.equal(spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=0', 'quorate-test', directory]).status, 0);
+	t.after(() => spawnSync('umount', ['-l', directory]));
+	const member = await startMember({ dataDir: path.join(directory, 'm1') });
+	try {
+		await member.client.put('key', 'value', DEADLINE_MS);
+	} finally {
+		await member.kill();
+	}
 });

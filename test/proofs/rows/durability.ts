@@ -92,11 +92,20 @@ export const DURABILITY: ProveGroup = {
 			inBothPlacements: true,
 			release: { minutes: 5, placement: 'own', environment: { STORE_MEGABYTES: '50', FREE_MIB: '15' } },
 		},
+		'large-deletion': {
+			shows:
+				'volumes of 256 MiB and 1 GiB, filled by puts: all keys are deleted at once or expire with one lease; if other files fill the disk, the deletion is refused, and its advice clears the alarm',
+			files: ['test/cluster/storage/large-deletion.test.ts'],
+			environment: { VOLUME_MIB: '256,1024', KEY_BYTES: '55', QUORATE_DIST: '1' },
+			inBothPlacements: true,
+			release: { minutes: 3, placement: 'own', environment: { VOLUME_MIB: '256' } },
+		},
 		'one-bad-disk': {
 			shows:
-				'a follower or leader with 200 MB free or with a frozen disk, on real mounts: writes through the other members succeed, and its own clients get errors',
+				"a follower or leader with 200 MB free or with a frozen disk, on real mounts: etcd's Go client has no failed put with the nearly full disk; with the frozen one, only that member's clients get errors",
 			files: ['test/proofs/one-bad-disk.test.ts'],
 			environment: {},
+			programs: [GO],
 			release: { minutes: 1.9 },
 		},
 		'disk-beside-etcd': {

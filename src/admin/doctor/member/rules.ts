@@ -183,8 +183,9 @@ function judgeFileSystem(where: string, { path, fileSystem }: DiskFacts): readon
 function judgeFreeSpace(where: string, { path, roomBytes: freeBytes, quotaBytes }: DiskFacts): readonly Finding[] {
 	const about = { name: 'littleDisk', where, remedy: 'free space on that disk, or lower --quota-backend-bytes' } as const;
 	if (freeBytes <= 0) {
-		const why = 'This member rejects puts, and exits when the disk is full.';
-		return [{ ...about, severity: 'critical', what: `The disk of ${path} is nearly full`, why }];
+		const why = 'This member exits when the disk is full. After a deletion that did not fit, it exits at every start until there is space for it.';
+		const remedy = 'free space on that disk, enlarge it, or move the data directory to a larger one';
+		return [{ ...about, severity: 'critical', what: `The disk of ${path} is nearly full`, why, remedy }];
 	}
 	if (quotaBytes <= freeBytes) {
 		return [];

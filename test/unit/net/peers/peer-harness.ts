@@ -133,7 +133,7 @@ export class TestCluster {
 			rttMeasured: (other) => member.measured.add(other),
 			snapshotArriving: () => {},
 			snapshotReceived: (arrival) => member.snapshots.add(arrival),
-			onDiskRequest: (done: (disk: { roomBytes: number; isSlow: boolean }) => void) => done({ roomBytes: -1, isSlow: false }),
+			onDiskRequest: (done) => done({ roomBytes: -1, usableBytes: null, isSlow: false }),
 			onApiQuery: (topic, _about, done) => done(topic === 'versions' ? '{"version":7,"stored":null}' : '{}'),
 			onRttHistoryRequest: (done) => done(network.links.rttHistory()),
 			onTransferRequest: (from) => member.transfers.add(from),

@@ -9,8 +9,8 @@ import { DiskGuard } from '../../../../src/server/disk/disk-guard.ts';
 import { bootstrap } from '../../../../src/state/members/table.ts';
 import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
-const HEALTHY: DiskState = { roomBytes: 2 ** 30, isSlow: false };
-const SHORT: DiskState = { roomBytes: -1, isSlow: false };
+const HEALTHY: DiskState = { roomBytes: 2 ** 30, usableBytes: null, isSlow: false };
+const SHORT: DiskState = { roomBytes: -1, usableBytes: null, isSlow: false };
 const SLOW: DiskState = { ...HEALTHY, isSlow: true };
 /** A release that lacks the disk state RPC. */
 const OLD = null;
@@ -37,6 +37,7 @@ function runGuard({ own, leader = 1, others, preferred }: Situation) {
 		{ selfId: 'a1', handOverMilliseconds: 1_000 },
 		{
 			logger: SILENT,
+			usableBytes: () => 0,
 			fetchDiskState: ({ slot }, done) => {
 				seen.requests += 1;
 				done(others[slot - 2] ?? null);

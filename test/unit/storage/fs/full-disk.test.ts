@@ -5,6 +5,7 @@ import { constants } from 'node:os';
 import { test } from 'node:test';
 import { asDiskFault } from '../../../../src/storage/fs/durable-files.ts';
 import {
+	copyBytesMaxOf,
 	freeBytesAt,
 	freeBytesOf,
 	headroomBytesAt,
@@ -12,6 +13,7 @@ import {
 	isDiskFullCode,
 	isOutOfQuota,
 	storeHeadroomBytesOf,
+	usableBytesOf,
 } from '../../../../src/storage/fs/full-disk.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
 
@@ -87,7 +89,10 @@ const MIB = 2 ** 20;
 const EXT4 = 0xef53;
 
 function headroomMebibytes(type: number, freeMebibytes: number): number {
-	return storeHeadroomBytesOf({ type, bavail: freeMebibytes, blocks: 4_096, bsize: MIB }, { fileBytes: 701 * MIB, usedBytes: MIB }) / MIB;
+	return (
+		storeHeadroomBytesOf({ type, bavail: freeMebibytes, blocks: 4_096, bsize: MIB }, { fileBytes: 701 * MIB, usedBytes: MIB, deletionBytesMax: 0 }) /
+		MIB
+	);
 }
 
 test("disk full: the store's free pages count as headroom on ext4, but not on btrfs or ZFS", () => {
@@ -99,4 +104,30 @@ test("disk full: the store's free pages count as headroom on ext4, but not on bt
 
 test("disk full: the store's free pages do not count once less than a quarter of the margin is free", () => {
 	assert.deepEqual([headroomMebibytes(EXT4, 64), headroomMebibytes(EXT4, 63)], [508, -193]);
+});
+
+const spaceOf = (freeMebibytes: number, type = EXT4) => ({ type, bavail: freeMebibytes * 256, blocks: 2 ** 20, bsize: 4_096 });
+const sizesOf = (freePageMebibytes: number, deletionMebibytes = 0) => ({
+	fileBytes: (1 + freePageMebibytes) * MIB,
+	usedBytes: MIB,
+	deletionBytesMax: deletionMebibytes * MIB,
+});
+
+test('disk full: the margin grows once a deletion of all keys would take more than half of it', () => {
+	const headroomOf = (deletionMebibytes: number): number => storeHeadroomBytesOf(spaceOf(1_000), sizesOf(0, deletionMebibytes)) / MIB;
+	assert.deepEqual([0, 128, 500].map(headroomOf), [744, 744, 372]);
+});
+
+test("disk full: a deletion can use the store's free pages, and as root the reserved blocks of ext4", () => {
+	const space = { ...spaceOf(10), bfree: (10 + 16 + 50) * 256 };
+	assert.deepEqual([usableBytesOf(space, sizesOf(5), false), usableBytesOf(space, sizesOf(5), true)], [15 * MIB, 65 * MIB]);
+});
+
+test('disk full: deletions are not limited on a disk with headroom, or on one that may compress', () => {
+	assert.deepEqual([usableBytesOf(spaceOf(300), sizesOf(0), false), usableBytesOf(spaceOf(10, 0x2fc12fc1), sizesOf(0), false)], [null, null]);
+});
+
+test('disk full: a defragmentation may use half of the free space, unless that would make the member short of space', () => {
+	const limits = [copyBytesMaxOf(spaceOf(20), sizesOf(0)), copyBytesMaxOf(spaceOf(300), sizesOf(500)), copyBytesMaxOf(spaceOf(300), sizesOf(0))];
+	assert.deepEqual(limits, [10 * MIB, 150 * MIB, 44 * MIB]);
 });
