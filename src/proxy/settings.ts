@@ -14,7 +14,6 @@ import { reasonOf } from '../base/reason.ts';
 import type { Config } from '../config/config.ts';
 import { type Configured, loadConfig } from '../config/load.ts';
 import { hostPortOf } from '../net/bind-url.ts';
-import { requireMatchingKey } from '../net/trust/key-pair.ts';
 import { rejectSelfEndpoint } from './address.ts';
 
 export interface ProxySettings {
@@ -63,7 +62,6 @@ export async function readSettings(flags: FlagValues): Promise<ProxySettings> {
 	const tls = await withConfigErrors(() => tlsOptions(flags));
 	await refuseCommonName(flags.text('cert'), tls);
 	const endpoints = await endpointsOf(flags);
-	checkKeyPair(flags, tls, endpoints);
 	const addresses = endpoints.map((each) => hostPortOf(new URL(withScheme(each))));
 	await rejectSelfEndpoint('proxy', hostPortOf(new URL(listenUrl)), addresses);
 	const { config, warnings } = memberConfig(flags, listenUrl, metricsUrl);
@@ -88,18 +86,6 @@ function requireCertificateWithCa(flags: FlagValues): void {
 		throw bad(
 			`--trusted-ca-file=${path}: requires --cert-file and --key-file, because it verifies clients over TLS; to verify members, use --cacert`,
 		);
-	}
-}
-
-/** The pair is not used for endpoints with a plaintext scheme. */
-function checkKeyPair(flags: FlagValues, tls: ConnectionOptions | null, endpoints: readonly string[]): void {
-	if (tls === null || endpoints.every((endpoint) => /^(http|unix):/i.test(endpoint))) {
-		return;
-	}
-	try {
-		requireMatchingKey(tls);
-	} catch (error) {
-		throw bad(`--cert=${flags.text('cert')} and --key=${flags.text('key')}: ${reasonOf(error)}`);
 	}
 }
 

@@ -138,10 +138,8 @@ export class Session {
 		const client = await import('../../clients/library/channel.ts');
 		if (options.tls !== undefined) {
 			const { createSecureContext } = await import('node:tls');
-			const { requireMatchingKey } = await import('../../net/trust/key-pair.ts');
 			try {
 				createSecureContext(options.tls);
-				requireMatchingKey(options.tls);
 			} catch (error) {
 				throw new Failure(EXIT.badArguments, `invalid --cert, --key or --cacert: ${reasonOf(error)}`);
 			}

@@ -15,7 +15,6 @@ import { GRPC, RpcError } from '../../clients/library/rpc-error.ts';
 import type { V3Discovery } from '../../config/discovery-config.ts';
 import { readBounded } from '../../net/http1/client.ts';
 import { cleanPem } from '../../net/tls/lenient-pem.ts';
-import { requireMatchingKey } from '../../net/trust/key-pair.ts';
 import { systemCas } from '../../net/trust/system-cas.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../protocol/etcdpb/long-id.ts';
@@ -33,7 +32,7 @@ export class V3Registry implements Registry {
 	readonly #tls: ConnectionOptions;
 	#token: string | null = null;
 
-	/** Throws FatalError (bad_config) if a TLS file cannot be read, or if the key does not match the certificate. */
+	/** Throws FatalError (bad_config) if a TLS file cannot be read. */
 	constructor(discovery: V3Discovery) {
 		this.location = `${discovery.endpoints.join()} token ${discovery.token}`;
 		this.#discovery = discovery;
@@ -44,9 +43,6 @@ export class V3Registry implements Registry {
 		const cert = readPem('--discovery-cert', discovery.cert);
 		const key = readPem('--discovery-key', discovery.key);
 		const identity = cert === null || key === null ? {} : { cert, key };
-		if (isSecure) {
-			checkIdentity(identity);
-		}
 		this.#tls = { ...identity, ca: ca === null ? system : [ca], rejectUnauthorized: !discovery.skipVerify };
 	}
 
@@ -140,14 +136,6 @@ function readAs<T>(response: Uint8Array, read: (response: Uint8Array) => T): T {
 		return read(response);
 	} catch {
 		throw new RegistryUnavailable('not a valid etcd response');
-	}
-}
-
-function checkIdentity(identity: { readonly cert?: string; readonly key?: string }): void {
-	try {
-		requireMatchingKey(identity);
-	} catch (error) {
-		throw new FatalError('bad_config', `--discovery-cert and --discovery-key: ${reasonOf(error)}`, { cause: error });
 	}
 }
 

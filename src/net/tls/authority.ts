@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { BoundedMap } from '../../base/bounded-map.ts';
 import { MILLISECONDS_PER_DAY } from '../../base/duration.ts';
 import { parseObject } from '../../base/json.ts';
-import { requireMatchingKey } from '../trust/key-pair.ts';
+import { isKeyOfCertificate } from '../trust/key-pair.ts';
 import { normalizeSerial, readRevokedSerials } from '../trust/revocation-list.ts';
 import { cleanPem, readPem } from './lenient-pem.ts';
 import { isIssuedBy } from './trusted-issuers.ts';
@@ -42,10 +42,8 @@ export function readAuthority(directory: string): CertifiedKey {
 /** Throws if the key is not the CA's, because no member would accept a certificate that it signs. */
 export function readSigningAuthority(directory: string): CertifiedKey {
 	const authority = readAuthority(directory);
-	try {
-		requireMatchingKey({ cert: authority.certificate, key: authority.key });
-	} catch (error) {
-		throw new Error(`${join(directory, `${AUTHORITY}.key`)} is not the key of ${AUTHORITY}.crt`, { cause: error });
+	if (!isKeyOfCertificate({ cert: authority.certificate, key: authority.key })) {
+		throw new Error(`${join(directory, `${AUTHORITY}.key`)} is not the key of ${AUTHORITY}.crt`);
 	}
 	return authority;
 }

@@ -11,18 +11,18 @@ export class Part<Value> {
 	/** The option that names the first file. */
 	readonly option: string;
 	readonly paths: readonly string[];
-	readonly #load: (option: string) => Value;
+	readonly #load: (option: string, isReload: boolean) => Value;
 	#stamp: string;
 	#value: Value;
 	#failure: TlsFileError | null = null;
 
 	/** Empty paths are ignored. `load` throws TlsFileError if the files are unusable. */
-	constructor(option: string, paths: readonly string[], load: (option: string) => Value) {
+	constructor(option: string, paths: readonly string[], load: (option: string, isReload: boolean) => Value) {
 		this.option = option;
 		this.paths = paths.filter((path) => path !== '');
 		this.#load = load;
 		this.#stamp = this.paths.map(stampOfFile).join();
-		this.#value = load(option);
+		this.#value = load(option, false);
 	}
 
 	get value(): Value {
@@ -44,7 +44,7 @@ export class Part<Value> {
 		}
 		this.#stamp = stamp;
 		try {
-			this.#value = this.#load(this.option);
+			this.#value = this.#load(this.option, true);
 			this.#failure = null;
 			return true;
 		} catch (error) {

@@ -23,7 +23,7 @@ import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { TrustAnchors } from '../trust/anchors.ts';
 import { certificateFromDer } from '../trust/der-certificate.ts';
 import { checkDialedHost, subjectAltNameOf } from '../trust/host-names.ts';
-import { requireMatchingKey } from '../trust/key-pair.ts';
+import { isKeyOfCertificate } from '../trust/key-pair.ts';
 import { withSystemCas } from '../trust/system-cas.ts';
 import { NO_ALTERNATIVE_NAME, refusalOfNames, refusalOfSerials, serialsOfChain } from './certificate-rules.ts';
 import { cleanPem, type PemBlock, readPem } from './lenient-pem.ts';
@@ -146,19 +146,19 @@ export function warnOfExpiry(material: TlsMaterial, now: number, logger: Logger)
 function openParts(settings: TlsSettings, logger: Logger): Parts {
 	const { prefix, certFile, keyFile, dialCertFile, dialKeyFile, trustedCaFile, crlFile } = settings;
 	return {
-		own: new Part(`--${prefix}cert-file`, [certFile, keyFile], (option) => {
+		own: new Part(`--${prefix}cert-file`, [certFile, keyFile], (option, isReload) => {
 			const pair = readPair(`--${prefix}`, settings);
 			const own = certificatesIn(option, certFile, pair.cert);
-			checkPair(`--${prefix}`, settings, pair);
+			checkPair(`--${prefix}`, settings, pair, { isReload, logger });
 			return {
 				...pair,
 				notAfter: Math.min(...own.map(({ validTo }) => Date.parse(validTo))),
 				hasAlternativeNames: subjectAltNameOf(own[0]) !== null,
 			};
 		}),
-		dialing: new Part(`--${prefix}client-cert-file`, [dialCertFile, dialKeyFile], () => {
+		dialing: new Part(`--${prefix}client-cert-file`, [dialCertFile, dialKeyFile], (_option, isReload) => {
 			const files = { ...settings, certFile: dialCertFile, keyFile: dialKeyFile };
-			return dialCertFile === '' ? null : checkPair(`--${prefix}client-`, files, readPair(`--${prefix}client-`, files));
+			return dialCertFile === '' ? null : checkPair(`--${prefix}client-`, files, readPair(`--${prefix}client-`, files), { isReload, logger });
 		}),
 		authorities: new Part(`--${prefix}trusted-ca-file`, [trustedCaFile], (option): Parts['authorities']['value'] => {
 			if (trustedCaFile === '') {
@@ -213,11 +213,24 @@ function readPair(stem: string, { certFile, keyFile }: TlsSettings): KeyPair {
 	return { cert: readOption(`${stem}cert-file`, certFile), key: readKey(`${stem}key-file`, keyFile) };
 }
 
-function checkPair(stem: string, settings: TlsSettings, pair: KeyPair): KeyPair {
-	withFileContext(`${stem}cert-file and ${stem}key-file`, settings.certFile, () => {
+/** A key of another type than the certificate does not prevent a start, because the member may have only plaintext URLs on that port. */
+function checkPair(
+	stem: string,
+	settings: TlsSettings,
+	pair: KeyPair,
+	{ isReload, logger }: { readonly isReload: boolean; readonly logger: Logger },
+): KeyPair {
+	const options = `${stem}cert-file and ${stem}key-file`;
+	withFileContext(options, settings.certFile, () => {
 		// The empty `ca` keeps Node from loading its bundled CAs.
 		createSecureContext({ ...contextRules(settings), ...pair, ca: [] });
-		requireMatchingKey(pair);
+		if (isKeyOfCertificate(pair)) {
+			return;
+		}
+		if (isReload) {
+			throw new Error('the private key does not match the certificate');
+		}
+		logger.log('error', 'the private key does not match the certificate, so handshakes that need it will fail', { options, file: settings.certFile });
 	});
 	return pair;
 }

@@ -4,12 +4,10 @@ import type { SecureContextOptions } from 'node:tls';
 import { orNull } from '../../base/reason.ts';
 
 /**
- * Throws if the key is not that of the first certificate. OpenSSL keeps one pair for each type of key, so createSecureContext accepts an RSA key
+ * False if the key is not that of the first certificate. OpenSSL keeps one pair for each type of key, so createSecureContext accepts an RSA key
  * with an ECDSA certificate, and then presents no certificate. Missing and unreadable input is left to createSecureContext.
  */
-export function requireMatchingKey({ cert, key }: Pick<SecureContextOptions, 'cert' | 'key'>): void {
+export function isKeyOfCertificate({ cert, key }: Pick<SecureContextOptions, 'cert' | 'key'>): boolean {
 	const pair = orNull(() => ({ certificate: new X509Certificate(cert as string | Buffer), privateKey: createPrivateKey(key as string | Buffer) }));
-	if (pair !== null && !pair.certificate.checkPrivateKey(pair.privateKey)) {
-		throw new Error('the private key does not match the certificate');
-	}
+	return pair === null || pair.certificate.checkPrivateKey(pair.privateKey);
 }

@@ -1,7 +1,6 @@
 /** Explains what is wrong with the --source flags, before and after an attempt to use them. */
 import { createSecureContext } from 'node:tls';
 import { reasonOf } from '../../base/reason.ts';
-import { requireMatchingKey } from '../../net/trust/key-pair.ts';
 import { type SourceOptions, tlsOf } from './source.ts';
 
 type GivenSource = Pick<SourceOptions, 'endpoints' | 'credentials'>;
@@ -25,7 +24,6 @@ export function problemOfSource({ endpoints, credentials }: GivenSource): string
 	}
 	try {
 		createSecureContext(tlsOf(credentials));
-		requireMatchingKey(tlsOf(credentials));
 	} catch (error) {
 		return `--source-cert and --source-key must be a matching pair in PEM format: ${reasonOf(error)}`;
 	}

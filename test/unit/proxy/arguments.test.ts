@@ -1,6 +1,5 @@
 /** The command lines of the gRPC proxy and the gateway: etcd's flags, including the unsupported ones. */
 import assert from 'node:assert/strict';
-import { generateKeyPairSync } from 'node:crypto';
 import { test } from 'node:test';
 import type { FlagValues } from '../../../src/admin/ctl/flag-values.ts';
 import { SILENT } from '../../../src/protocol/interfaces/logger.ts';
@@ -8,8 +7,6 @@ import { readArguments } from '../../../src/proxy/arguments.ts';
 import { HIDDEN_FLAGS, PROXY_FLAGS, REFUSED_FLAGS } from '../../../src/proxy/flags.ts';
 import { GATEWAY_FLAGS, readGatewaySettings } from '../../../src/proxy/gateway/settings.ts';
 import { readSettings } from '../../../src/proxy/settings.ts';
-import { forge, sequence } from '../../support/certificates/forge.ts';
-import { filesOf, write } from '../../support/certificates/shapes.ts';
 
 const COMMAND = { name: 'grpc-proxy', about: 'About.', flags: PROXY_FLAGS, inner: HIDDEN_FLAGS, refused: REFUSED_FLAGS };
 /** From `etcd grpc-proxy start --help`, version 3.7.4. */
@@ -85,12 +82,4 @@ test('proxy: flags: --trusted-ca-file without a certificate is rejected', async 
 test('proxy: flags: --trusted-ca-file with --auto-tls requires client certificates', async () => {
 	const { config } = await readSettings(flagsOf('--trusted-ca-file=ca.pem', '--auto-tls'));
 	assert.deepEqual([config.listenClientUrls, config.clientTls.requiresCertificate], [['https://127.0.0.1:23790'], true]);
-});
-
-test('proxy: arguments: a --key of another type than --cert is refused, unless no endpoint uses TLS', async () => {
-	const { cert } = filesOf({ chain: [forge(null, { subject: sequence() })], anchors: [] });
-	const key = write(generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }));
-	const pair = [`--cert=${cert}`, `--key=${key}`];
-	await assert.rejects(readSettings(flagsOf(...pair)), /--cert=.* and --key=.*: the private key does not match the certificate/);
-	await readSettings(flagsOf(...pair, '--endpoints=http://127.0.0.1:2379'));
 });

@@ -1,14 +1,12 @@
-/** OpenSSL accepts a certificate with a key of another type, so each place that loads a pair must check it. */
+/** OpenSSL accepts a certificate with a key of another type, so a member and a CA must check their pairs. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { V3Registry } from '../../../../src/cli/discovery/v3-registry.ts';
 import { renew } from '../../../../src/net/tls/authority.ts';
 import { TlsMaterial } from '../../../../src/net/tls/tls-material.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
-import { problemOfSource } from '../../../../src/services/migration/source-problems.ts';
 import { configOf, peerFlags } from '../../../support/certificates/peer-config.ts';
 import { authority, filesOf, leaf, pemOf, type Shape, write } from '../../../support/certificates/shapes.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
@@ -16,8 +14,6 @@ import { quorateCommand } from '../../../support/members/member.ts';
 import { run } from '../../../support/processes/run.ts';
 
 const MISMATCH = 'the private key does not match the certificate';
-/** Nothing is dialed, because the pair is refused first. */
-const ENDPOINT = `unixs://${join(makeTempDirectory('key-pair'), 'absent')}`;
 const root = authority(null);
 const ECDSA: Pick<Shape, 'chain' | 'anchors'> = { chain: [leaf(root)], anchors: [root] };
 const RSA: Pick<Shape, 'chain' | 'anchors'> = {
@@ -31,16 +27,20 @@ async function stderrOf(...argv: readonly string[]): Promise<string> {
 	return (await run(command, args)).stderr;
 }
 
-test('trust: key pair: a key of another type is refused at startup', async () => {
-	await assert.rejects(TlsMaterial.open(configOf(peerFlags(MIXED)).peerTls, SILENT), {
-		reason: 'bad_config',
-		message: `--peer-cert-file and --peer-key-file: cannot use ${MIXED.cert}: ${MISMATCH}`,
-	});
+async function logOfStart(flags: readonly string[]): Promise<string> {
+	const lines: string[] = [];
+	const log = (level, message, fields) => lines.push(`${level} ${message} ${JSON.stringify(fields)}`);
+	await TlsMaterial.open(configOf(flags).peerTls, { ...SILENT, log });
+	return lines.join('\n');
+}
+
+test('trust: key pair: a key of another type is logged at startup, and does not prevent it', async () => {
+	assert.match(await logOfStart(peerFlags(MIXED)), new RegExp(`^error ${MISMATCH}.*--peer-key-file`));
 });
 
-test('trust: key pair: a key of another type is refused in the pair for dialing', async () => {
+test('trust: key pair: a key of another type is logged in the pair for dialing', async () => {
 	const flags = [...peerFlags(filesOf(RSA)), `--peer-client-cert-file=${MIXED.cert}`, `--peer-client-key-file=${MIXED.key}`];
-	await assert.rejects(TlsMaterial.open(configOf(flags).peerTls, SILENT), /--peer-client-key-file: .* does not match/);
+	assert.match(await logOfStart(flags), new RegExp(`^error ${MISMATCH}.*--peer-client-key-file`));
 });
 
 test('trust: key pair: during a change of the key type, the previous pair stays in use until both files have changed', async () => {
@@ -51,22 +51,6 @@ test('trust: key pair: during a change of the key type, the previous pair stays 
 	assert.ok(material.current() === previous && material.status().some(({ isUnusable }) => isUnusable));
 	writeFileSync(files.key, pemOf(ECDSA).key);
 	assert.ok(material.current() !== previous && !material.status().some(({ isUnusable }) => isUnusable));
-});
-
-test('trust: key pair: ctl refuses a key of another type', async () => {
-	const stderr = await stderrOf('ctl', `--endpoints=${ENDPOINT}`, `--cert=${MIXED.cert}`, `--key=${MIXED.key}`, 'get', 'key');
-	assert.match(stderr, new RegExp(`invalid --cert, --key or --cacert: ${MISMATCH}`));
-});
-
-test('trust: key pair: discovery refuses a key of another type', () => {
-	const flags = ['--discovery-token=token', '--discovery-endpoints=https://127.0.0.1:1', `--discovery-cert=${MIXED.cert}`];
-	const { discovery } = configOf([...flags, `--discovery-key=${MIXED.key}`]);
-	assert.throws(() => new V3Registry(discovery), { reason: 'bad_config', message: `--discovery-cert and --discovery-key: ${MISMATCH}` });
-});
-
-test('trust: key pair: a migration refuses a key of another type', () => {
-	const credentials = { ...pemOf(ECDSA), key: pemOf(RSA).key, user: '', password: '' };
-	assert.match(problemOfSource({ endpoints: ['https://127.0.0.1:1'], credentials }) ?? '', new RegExp(MISMATCH));
 });
 
 test("trust: key pair: a CA signs nothing with a key that is not the CA's", async () => {
