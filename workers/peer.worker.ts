@@ -36,7 +36,7 @@ function renewalsOf({ pkiDir, peerTls }: Config): Renew | null {
 
 export const open: OpenActor<'peer'> = async ({ config, self, facts, outbox, executor }) => {
 	const logger = openJsonLogger(config.logLevel, 'peer', config.logging);
-	const writeCheck = new WriteCheck(config.dataDir);
+	const writeCheck = new WriteCheck(config.dataDir, logger);
 	const network = await openPeerNetwork({
 		listenUrls: config.listenPeerUrls,
 		access: { ...config.access, ownHosts: [...config.access.ownHosts, ...hostsOf(config.initialAdvertisePeerUrls)] },

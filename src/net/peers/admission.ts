@@ -12,7 +12,7 @@
  *    a marked directory (storage/fs/clone-marker.ts). The decision thus outlasts restarts of the clone and of its peers. A process ignores the
  *    refusal while it has an incumbent for that peer, because the refusal then comes from a copy of the peer.
  *
- * A member's only data directory is never marked. A marked process ran before the probe was sent, and again when the refusal arrived. In between, the
+ * Strangers (strangers.ts) are refused before these rules apply. A member's only data directory is then never marked. A marked process ran before the probe was sent, and again when the refusal arrived. In between, the
  * incumbent made a durable write, so both had a working directory at the same time, which the lock of one directory rules out. A process that has
  * lost its volume to another machine still holds its lock, but cannot write. Its successor remains a suspect until that process has ended. This
  * argument needs no clock, so pauses and delays cannot break it. A delayed request can make a process that has already ended look like a clone, but

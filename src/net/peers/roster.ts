@@ -124,14 +124,16 @@ export class PeerRoster {
 		}
 		const self = { id: this.selfId, state: this.restoredState };
 		const caller = { id: from, state: restoredStateOf(headers) };
-		// This comes first, because a removal in one history says nothing about the member with that ID in another.
+		// These checks precede that of a removal, because a removal in one history says nothing about the member with that ID in another.
 		const mismatch = mismatchOf(self, caller);
 		if (mismatch !== null) {
 			return refuse(412, mismatch);
 		}
 		const member = this.#byId.get(from);
-		if (member === undefined && this.#removed.has(from)) {
-			return refuse(410, REMOVED_REFUSAL);
+		// A cluster that was taken over from etcd has no restored state, but numbers its members differently from a restored one.
+		const slot = headers[SLOT_HEADER.toLowerCase()];
+		if (member !== undefined && slot !== undefined && slot !== String(member.slot)) {
+			return refuse(412, `restored state mismatch: the caller has the ID ${from}, but its data directory is from another history of this cluster`);
 		}
 		// RPCs and releases before 0.7.0 send no process ID.
 		const processId = processIdOf(headers);
@@ -139,6 +141,9 @@ export class PeerRoster {
 		const doubt = isListed ? null : doubtOf(self, caller);
 		if (doubt !== null) {
 			return refuse(412, doubt);
+		}
+		if (member === undefined && this.#removed.has(from)) {
+			return refuse(410, REMOVED_REFUSAL);
 		}
 		return member === undefined ? this.#admitGuest(from, headers) : { ok: true, from: member.slot };
 	}

@@ -77,6 +77,7 @@ export class StrangerVerdict {
 		const states = `this member was restored from (${this.#ownState}), but most members from (${[...new Set(otherStates)].join(') or (')})`;
 		const ifImported = 'if this member imported the wrong data, move its data directory away and run quorate import with the same backup and options';
 		const ifReplaced = 'If it is an old machine of a cluster that has been restored, leave it stopped. To rehearse a restore, use other peer URLs';
-		return `${states}: ${ifImported}. ${ifReplaced}`;
+		const ifMisdirected = 'If the peer URLs still lead to the old machines, correct the DNS records and start this member again';
+		return `${states}: ${ifImported}. ${ifReplaced}. ${ifMisdirected}`;
 	}
 }

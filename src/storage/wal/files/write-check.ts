@@ -3,6 +3,8 @@
  * The check truncates an existing file to its own length. That changes only its timestamps, and needs neither a free block nor ownership of the file.
  */
 import { open } from 'node:fs/promises';
+import { reasonOf } from '../../../base/reason.ts';
+import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import { heldPath } from '../../fs/held-directories.ts';
 import { separateWalOf, WAL_OWNER } from './location.ts';
 
@@ -14,9 +16,11 @@ export function fileOnEachVolume(dataDirectory: string): readonly string[] {
 
 export class WriteCheck {
 	readonly #files: readonly string[];
+	readonly #logger: Logger;
 	#isRunning = false;
 
-	constructor(dataDirectory: string) {
+	constructor(dataDirectory: string, logger: Logger) {
+		this.#logger = logger;
 		this.#files = fileOnEachVolume(dataDirectory);
 	}
 
@@ -31,7 +35,8 @@ export class WriteCheck {
 				await touchDurably(file);
 			}
 			return true;
-		} catch {
+		} catch (error) {
+			this.#logger.log('error', 'a test write has failed, so the peers cannot detect a clone of this member', { error: reasonOf(error) });
 			return false;
 		} finally {
 			this.#isRunning = false;

@@ -13,10 +13,10 @@ const RESTORED = `snapshot of revision 7 (${'long '.repeat(30)}name)`;
 function openSites(t) {
 	const cluster = new TestCluster();
 	t.after(() => cluster.close());
-	const open = async (slot, restoredState) => {
+	const open = async (slot, restoredState, more = {}) => {
 		const exits = new Recorder();
 		const run = (work) => void new Promise(setImmediate).then(work).catch((error) => exits.add(error));
-		return { ...(await cluster.open(slot, TIMING, { restoredState, executor: { run } })), exits };
+		return { ...(await cluster.open(slot, TIMING, { restoredState, executor: { run }, ...more })), exits };
 	};
 	return { cluster, open, openSite: (restoredState) => Promise.all([1, 2, 3].map((slot) => open(slot, restoredState))) };
 }
@@ -83,14 +83,28 @@ test('peer network: strangers: a member without a recorded state and a restored 
 	assert.deepEqual([a.ups.values[0][0], b.ups.values[0][0]], [b.slot, a.slot]);
 });
 
-test("peer network: strangers: a removal in another history is not this member's", LIMIT, async (t) => {
+test("peer network: strangers: an old machine with etcd's data is refused even at its listed URL", LIMIT, async (t) => {
 	const { open } = openSites(t);
-	const [a, old] = [await open(1, RESTORED), await open(2, NOT_RESTORED)];
-	point(old, [old], [a.id]);
+	const [a, old] = [await open(1, RESTORED), await open(2, undefined, { selfSlot: 200 })];
 	point(a, [a, old]);
-	await untilRefusedOften(a);
-	assert.deepEqual(a.removals.values, []);
+	point(old, [
+		{ ...a, slot: 100 },
+		{ ...old, slot: 200 },
+	]);
+	await Promise.race([Promise.all([a, old].map(untilRefusedOften)), a.ups.untilCount(1), old.ups.untilCount(1)]);
+	assert.deepEqual([a.ups.values, old.ups.values], [[], []]);
 });
+
+for (const state of [NOT_RESTORED, undefined]) {
+	test(`peer network: strangers: a removal in another history (${state ?? "etcd's data"}) is not this member's`, LIMIT, async (t) => {
+		const { open } = openSites(t);
+		const [a, old] = [await open(1, RESTORED), await open(2, state)];
+		point(old, [old], [a.id]);
+		point(a, [a, old]);
+		await untilRefusedOften(a);
+		assert.deepEqual(a.removals.values, []);
+	});
+}
 
 test("peer network: strangers: a proxy's status 410 is no removal", LIMIT, async (t) => {
 	const { cluster, open } = openSites(t);
