@@ -37,6 +37,7 @@ import { type Command, clusterSpec, formatInitialCluster, Member, makeAddresses,
 import { startProxy } from '../support/members/proxies.ts';
 import { releaseCommand } from '../support/members/releases.ts';
 import { securityFlags, toHttps } from '../support/members/secure-members.ts';
+import { installNode } from '../support/processes/node-versions.ts';
 import { cleanEnvironment, run } from '../support/processes/run.ts';
 import type { ServerProcess } from '../support/processes/server-process.ts';
 
@@ -218,7 +219,9 @@ test("certificates: etcd's peer port gives the results that the allow-list cases
 });
 
 test('certificates: 6b736ae3 accepted every tolerated shape, and only revoked certificates are newly rejected', async () => {
-	const { command, args } = await releaseCommand('6b736ae3');
+	// That release's verdicts depend on Node, so it runs on the version that it pinned.
+	const command = installNode('24.21.0');
+	const { args } = await releaseCommand('6b736ae3');
 	const [old] = await startMembers([shapeNamed('under a root CA: an ordinary leaf')], { command, args });
 	const client = await verdictsOfListener(old.clientUrl);
 	await old.kill();
