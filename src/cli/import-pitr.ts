@@ -3,17 +3,18 @@
 import { FatalError } from '../base/exit-codes.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
 import type { BaseName } from '../services/backups/archive-names.ts';
-import { readCoverage } from '../services/backups/pitr/archiver-record.ts';
+import { readArchiverRecord, readCoverage } from '../services/backups/pitr/archiver-record.ts';
 import { describeCoverage, showTime } from '../services/backups/pitr/catalog.ts';
 import { type Restored, RevisionInOtherBase, readChains, restoreToPoint } from '../services/backups/pitr/restore.ts';
 import { writeRestoreMarker } from '../services/backups/restores/marker.ts';
-import { readRestores } from '../services/backups/restores/records.ts';
+import { readRestoresAndForced } from '../services/backups/restores/records.ts';
 import { TargetError } from '../services/backups/targets/error.ts';
 import { type OpenedTarget, openTarget } from '../services/backups/targets/open.ts';
 import { throttleProgress } from '../storage/etcd/import.ts';
 import type { ImportArguments } from './arguments/import.ts';
 import { bootstrapDirectory, directoryFlags } from './bootstrap-directory.ts';
 import { writeLine } from './fatal-exit.ts';
+import { warnOfNewClusterId } from './new-cluster-id.ts';
 
 type RestoreArguments = Extract<ImportArguments, { kind: 'import_recovery_point' }>;
 
@@ -25,19 +26,24 @@ const STDERR_LOGGER: Logger = {
 
 export async function importRecoveryPoint(args: RestoreArguments): Promise<void> {
 	try {
-		const restored = await restore(args, await openTarget(args.target));
+		const opened = await openTarget(args.target);
+		const archiver = await readArchiverRecord(opened.target);
+		const restored = await restore(args, opened);
 		writeRestoreMarker(args.config.dataDir, restored);
 		for (const warning of restored.warnings) {
 			writeLine(`quorate: warning: ${warning}`);
 		}
 		process.stdout.write(summary(args, restored));
+		if (archiver !== null) {
+			warnOfNewClusterId(args.config.dataDir, archiver.cluster);
+		}
 	} catch (error) {
 		throw error instanceof TargetError ? new FatalError(error.kind === 'settings' ? 'bad_config' : 'snapshot_unusable', error.message) : error;
 	}
 }
 
 async function restore({ config, point, withoutAuth, bumpRevision }: RestoreArguments, { target, raw }: OpenedTarget): Promise<Restored> {
-	const restores = await readRestores(raw);
+	const restores = await readRestoresAndForced(raw);
 	if (point === null) {
 		const covered = await readCoverage(target);
 		const chains = await readChains(target, covered, restores);

@@ -16,6 +16,7 @@ import { EtcdSnapshotFile } from '../storage/etcd/snapshot-file.ts';
 import { type ImportArguments, readImportArguments } from './arguments/import.ts';
 import { bootstrapDirectory, directoryFlags } from './bootstrap-directory.ts';
 import { printOrExit, writeLine } from './fatal-exit.ts';
+import { warnOfNewClusterId } from './new-cluster-id.ts';
 
 /** For this long after a restore, importing `latest` prints a warning: it may select a newer backup than the other members imported. */
 const RECENT_RESTORE_MILLISECONDS = 24 * 3_600_000;
@@ -49,7 +50,7 @@ export async function importBackup(args: Extract<ImportArguments, { kind: 'impor
 	mkdirSync(dirname(file), { recursive: true });
 	const outcome = await withCleanup(`${file}.part`, () => runWork<'get'>({ task: 'get', where: { settings }, name: args.file, file }));
 	if (!outcome.ok) {
-		throw new FatalError(outcome.kind === 'settings' || outcome.kind === 'ambiguous' ? 'bad_config' : 'snapshot_unusable', outcome.reason);
+		throw new FatalError(outcome.kind === 'settings' ? 'bad_config' : 'snapshot_unusable', outcome.reason);
 	}
 	process.stdout.write(`Found ${outcome.value.name}\n`);
 	const { name, at, clusterId, restoredAt = 0, warnings = [] } = outcome.value;
@@ -60,7 +61,8 @@ export async function importBackup(args: Extract<ImportArguments, { kind: 'impor
 		const made = `this backup was made after the restore of ${new Date(restoredAt).toISOString()}`;
 		writeLine(`quorate: warning: ${made}. A member of that restored cluster must import the same backup as the others, selected by name`);
 	}
-	process.stdout.write(await importFile({ ...args, file }, openAndRemove(file), { stateAt: at, source: name, origin: clusterId }));
+	process.stdout.write(await importFile({ ...args, file }, openAndRemove(file), { stateAt: at, source: name }));
+	warnOfNewClusterId(args.config.dataDir, clusterId);
 }
 
 /** Unlinks the file once it is open, so that it is not left behind if the process crashes. */
@@ -72,11 +74,11 @@ function openAndRemove(file: string): EtcdSnapshotFile {
 	}
 }
 
-/** `backup` has the date, name and cluster of the backup, if the file is one. Returns a summary for the user. */
+/** `origin` is the date and name of the backup, if the file is one. Returns a summary for the user. */
 export async function importFile(
 	args: Extract<ImportArguments, { kind: 'import' }>,
 	file = new EtcdSnapshotFile(args.file),
-	backup: Omit<RestorePoint, 'revision'> = { stateAt: null },
+	origin: Omit<RestorePoint, 'revision'> = { stateAt: null },
 ): Promise<string> {
 	try {
 		if (!args.skipHashCheck) {
@@ -86,7 +88,7 @@ export async function importFile(
 		const status = withPathInErrors(args.file, () => runToCompletion(inspectSnapshot(reader, reporter('checked'))));
 		const imported = args.withoutAuth ? { ...status, auth: null } : status;
 		const revision = await makeDirectory(args, reader, imported);
-		writeRestoreMarker(args.config.dataDir, { revision: storeRevisionOf(reader, status), ...backup });
+		writeRestoreMarker(args.config.dataDir, { revision: storeRevisionOf(reader, status), ...origin });
 		return summary(args, imported, revision);
 	} finally {
 		file.close();

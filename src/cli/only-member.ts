@@ -1,4 +1,4 @@
-/** `--force-new-cluster`: makes this member the only one before it starts, and marks the change as a restore for the backups. */
+/** `--force-new-cluster`: makes this member the only one before it starts, and marks the change for the log archive. */
 import { forkPointOf } from '../admin/recovery/fork-point.ts';
 import { replay } from '../admin/recovery/replay.ts';
 import { surveyDirectory } from '../admin/recovery/survivor.ts';
@@ -18,7 +18,7 @@ export function becomeOnlyMember({ path, isNew }: DataDirectory, memberId: strin
 	logger.log('warn', '--force-new-cluster: this member is now the only member of its cluster; omit the flag at the next start', { index });
 }
 
-/** Returns null if the data cannot be replayed. Startup then decides whether the member can run on it. */
+/** Also returns null if the data cannot be replayed. Startup then decides whether the member can run on it. */
 function findForkPoint(directory: string, logger: Logger): RestorePoint | null {
 	try {
 		const survivor = surveyDirectory(directory);
@@ -27,7 +27,9 @@ function findForkPoint(directory: string, logger: Logger): RestorePoint | null {
 		if (!(error instanceof FatalError)) {
 			throw error;
 		}
-		logger.log('warn', '--force-new-cluster: cannot find the last revision, so the backups will not record a restore', { reason: error.message });
+		logger.log('warn', '--force-new-cluster: cannot find the last revision, so --at-revision may restore abandoned writes', {
+			reason: error.message,
+		});
 		return null;
 	}
 }

@@ -1,13 +1,16 @@
 /**
- * Finds the last state that a survivor shares with its former cluster. Once the survivor is the only member, it reuses the revisions after that
- * state, so the backups and the log archive must treat the change as a restore.
+ * Finds the revision at which a survivor's history leaves that of its former cluster. Once the survivor is the only member, it reuses the later
+ * revisions, so `--at-revision` must not take them from the former cluster's log archive.
  */
 import type { RestorePoint } from '../../services/backups/restores/lineage.ts';
-import { hasUncertainEntries, type Replayed } from './replay.ts';
+import type { Replayed } from './replay.ts';
 import type { Survivor } from './survivor.ts';
 
-/** Entries that are not known to be committed do not count as shared, because the other members may have committed different ones in their place. */
-export function forkPointOf({ writtenAt }: Survivor, replayed: Replayed): RestorePoint {
-	const { revision } = hasUncertainEntries(replayed) ? replayed.certain : replayed.end;
-	return { revision, stateAt: writtenAt?.getTime() ?? null };
+/**
+ * The survivor keeps its whole log and then skips `bump` revisions, so it reuses none of those. Returns null if it abandons no history: a sole voter
+ * has every write, and an empty store counts as data loss.
+ */
+export function forkPointOf({ identity, writtenAt }: Survivor, { end, voterSets }: Replayed, bump = 0): RestorePoint | null {
+	const isSoleVoter = voterSets.flat().every((slot) => slot === identity.slot);
+	return isSoleVoter || end.revision === 1 ? null : { revision: end.revision + bump, stateAt: writtenAt?.getTime() ?? null };
 }

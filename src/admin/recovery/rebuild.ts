@@ -85,9 +85,9 @@ function makeCluster({ best, replayed, learners, bumpRevision }: Extract<Plan, {
 	try {
 		const bump = applyLogToCopy(copy, survivor, bumpRevision);
 		forceNewCluster(copy, survivor.identity.memberId, newcomers);
-		// After the default increase, no revision is reused, so the lost writes can still be restored by their revisions.
-		if (bump < BUMP_REVISION) {
-			writeRestoreMarker(copy, forkPointOf(survivor, replayed), FORCED_MARKER);
+		const forkPoint = forkPointOf(survivor, replayed, bump);
+		if (forkPoint !== null) {
+			writeRestoreMarker(copy, forkPoint, FORCED_MARKER);
 		}
 		const { end, members } = check(copy, {
 			voter: survivor.identity.memberId,

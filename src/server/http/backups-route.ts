@@ -39,7 +39,7 @@ export interface BackupOperations {
 const CONCURRENT_MAX = 4;
 /** The first cluster protocol version in which the leader schedules backups. */
 const BACKUPS_PROTOCOL_VERSION = 2;
-const STATUS: Readonly<Record<string, number>> = { missing: 404, ambiguous: 404, settings: 500, damaged: 500, away: 502, full: 507 };
+const STATUS: Readonly<Record<string, number>> = { missing: 404, settings: 500, damaged: 500, away: 502, full: 507 };
 
 export function backupRoutes(backups: BackupOperations, worker: Pick<ApiWorker, 'reader' | 'leaderView'>): readonly HttpRoute[] {
 	let inFlight = 0;

@@ -12,14 +12,11 @@ import type { Dated, ListedBackup } from './work/listing.ts';
 import type { MadeBackup, MakeJob } from './work/make.ts';
 import type { BackupProgress, ReportBackup } from './work/progress.ts';
 
-/**
- * Identifies the backup target, either by a member's settings or by server command-line arguments (`words`, which may be empty). `runningCluster` is
- * the cluster's ID if a running member starts the job.
- */
-export type TargetSource = { readonly settings: BackupTargetSettings; readonly runningCluster?: string } | { readonly words: readonly string[] };
+/** Identifies the backup target, either by a member's settings or by server command-line arguments (`words`, which may be empty). */
+export type TargetSource = { readonly settings: BackupTargetSettings } | { readonly words: readonly string[] };
 
 export interface ChosenBackup extends ListedBackup {
-	/** Doubts about the choice of the backup. Absent in responses from older members. */
+	/** Doubts about the backup's date. Absent in responses from older members. */
 	readonly warnings?: readonly string[];
 }
 
@@ -27,7 +24,7 @@ export interface ChosenBackup extends ListedBackup {
 export interface RestoreEvidence {
 	/** The markers of the members that were imported. Their restore may already be recorded. */
 	readonly markers: readonly RestoreMarker[];
-	/** The markers of the members that were made the only member. Each is a restore of its own, which may already be recorded. */
+	/** The markers of the members that were made the only member. Each has a record of its own, which may already exist. */
 	readonly forced: readonly RestoreMarker[];
 	/** The cluster's revision if it is below that of the newest backup, which proves a restore that is not recorded. Otherwise null. */
 	readonly rolledBackTo: number | null;

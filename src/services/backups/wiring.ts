@@ -13,12 +13,11 @@ import { BackupManager, storedBackups } from './schedule/manager.ts';
 const QUERY_MILLISECONDS = 5_000;
 
 export function openBackups(settings: BackupSettings, context: ApiContext, migration: Migrations) {
-	const { config, self, workerId, worker, workers } = context;
+	const { config, workerId, worker, workers } = context;
 	const manager = workerId === 0 ? openManager(settings, context, migration) : null;
 	const query = workers.query('backups', (wants) => manager?.fetchState(wants) ?? null, QUERY_MILLISECONDS);
 	const fetchState = async (wants: boolean) => (await query(wants)).find((state) => state !== null) ?? null;
-	const stored = storedBackups({ settings, clusterId: self.clusterId, dataDirectory: config.dataDir });
-	return { manager, routes: backupRoutes({ ...stored, fetchState }, worker) };
+	return { manager, routes: backupRoutes({ ...storedBackups({ settings, dataDirectory: config.dataDir }), fetchState }, worker) };
 }
 
 function openManager(settings: BackupSettings, { config, self, worker, readers, peers, logger }: ApiContext, migration: Migrations): BackupManager {

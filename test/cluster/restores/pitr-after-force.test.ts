@@ -23,13 +23,13 @@ function backedUp({ clientUrl }: Member): Promise<boolean> {
 }
 
 /** Returns a copy of the target. The survivor archives no log there, which keeps the archive as it is before the new cluster's first base snapshot. */
-async function continueOn(survivor: string, flags: Readonly<Record<string, string>>): Promise<string> {
+async function continueOn(survivor: string, flags: Readonly<Record<string, string>>, bump = 0): Promise<string> {
 	const target = `${survivor}-target`;
 	cpSync(original, target, { recursive: true });
 	const member = await startMember({ dataDir: survivor, flags: { 'backup-target': target, 'backup-restore-test': '0', ...flags } });
 	try {
 		await backedUp(member);
-		assert.equal(await member.client.put('key', 'new'), shared.revision + 1);
+		assert.equal(await member.client.put('key', 'new'), shared.revision + bump + 1);
 	} finally {
 		member.client.close();
 		await member.kill();
@@ -54,6 +54,7 @@ before(async () => {
 		await member.stop();
 		cpSync(member.dataDir, join(home, 'forced'), { recursive: true });
 		cpSync(member.dataDir, join(home, 'recovered'), { recursive: true });
+		cpSync(member.dataDir, join(home, 'bumped'), { recursive: true });
 		await member.start();
 		await member.client.put('key', 'lost');
 		await covered(original);
@@ -68,4 +69,12 @@ test('pitr: after recover without a revision increase, a reused revision is not 
 	const { command, args } = quorateCommand(['recover', '--yes', '--bump-revision=0', join(home, 'recovered')]);
 	await outputOf(command, args);
 	await assertOnlySharedHistory(await continueOn(join(home, 'recovered'), {}));
+});
+
+test('pitr: after recover with a small revision increase, a lost write is restored, and the import warns of its new cluster ID', async () => {
+	const { command, args } = quorateCommand(['recover', '--yes', '--bump-revision=1000', join(home, 'bumped')]);
+	await outputOf(command, args);
+	const target = await continueOn(join(home, 'bumped'), {}, 1_000);
+	const { stdout, stderr } = await runImport(['--from', target, `--at-revision=${shared.revision + 1}`, '--data-dir', `${target}-lost`]);
+	assert.match(stdout + stderr, new RegExp(`Restored revision ${shared.revision + 1}\\b[^]*the restored cluster has the new ID`));
 });

@@ -149,7 +149,9 @@ async function addReplacement(context: Context, { old, name, peerUrls, isRebuilt
 		const leftOut = await findMissingSettings(context, invited.addresses, invited.newcomer);
 		if (isRebuilt && context.flags.text('client-urls') === '' && (old.clientURLs ?? []).length > 0) {
 			// These are not the member's usual URLs if a clone has run in its place.
-			out.line(`Without --client-urls, the new member gets the client URLs that the old one last published: ${invited.newcomer.clientUrls.join()}`);
+			context.warn(
+				`Without --client-urls, the new member gets the client URLs that the old one last published: ${invited.newcomer.clientUrls.join()}`,
+			);
 		}
 		out.lines([`${name} was added as a learner. Run this on its machine, with quorate installed:`, '', ...joinLines(invited, leftOut), '']);
 		out.flush();

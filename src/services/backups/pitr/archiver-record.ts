@@ -5,12 +5,14 @@
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import type { Index } from '../../../base/brand.ts';
+import { parseObject } from '../../../base/json.ts';
+import { readBounded } from '../../../net/http1/client.ts';
 import { decodeCommand } from '../../../protocol/command.ts';
 import { encodeEntry } from '../../../storage/wal/layout.ts';
 import type { LogColumns } from '../../../storage/wal/log-store.ts';
-import { type ArchiveHeartbeat, readArchiveHeartbeat } from '../archive-heartbeat.ts';
 import { ARCHIVER_RECORD_NAME, type Milliseconds } from '../archive-names.ts';
 import type { BackupTarget } from '../target.ts';
+import { noneIfMissing } from '../targets/error.ts';
 import type { Coverage } from './catalog.ts';
 
 /** A log entry that distinguishes this cluster's log from any other. It is unique because it contains the random boot ID of its proposer. */
@@ -27,8 +29,10 @@ export interface ArchivedChain {
 	readonly bytesSinceBase: number;
 }
 
-export interface ArchiverRecord extends ArchiveHeartbeat {
-	/** The archiver's ID in hex. */
+export interface ArchiverRecord {
+	readonly format: 1;
+	/** IDs in hex. */
+	readonly cluster: string;
 	readonly member: string;
 	/** The random ID that the archiver's process chose at startup. */
 	readonly boot: number;
@@ -40,13 +44,19 @@ export interface ArchiverRecord extends ArchiveHeartbeat {
 	readonly last: Index;
 	/** The newest LogProof at or before `last`, or null. A member whose log has that entry can continue the chain. */
 	readonly proof: LogProof | null;
+	/** All writes before this time are archived. */
+	readonly covered: Milliseconds;
 	/** The chain's time when the heartbeat was written. Absent if an older version wrote it. */
 	readonly time?: Milliseconds;
 }
 
+const BYTES_MAX = 4_096;
+
 /** Returns null if the file is missing or has an unsupported format. */
 export async function readArchiverRecord(target: BackupTarget): Promise<ArchiverRecord | null> {
-	return (await readArchiveHeartbeat(target)) as ArchiverRecord | null;
+	const bytes = await readBounded(target.get(ARCHIVER_RECORD_NAME), { bytesMax: BYTES_MAX, truncates: true }).catch(noneIfMissing);
+	const record = parseObject(bytes?.toString() ?? '') as ArchiverRecord | null;
+	return record?.format === 1 ? record : null;
 }
 
 export async function readCoverage(target: BackupTarget): Promise<Coverage | null> {

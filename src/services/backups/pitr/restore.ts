@@ -18,7 +18,7 @@ import { STORE_TREE_NAMES, TREE } from '../../../base/store-trees.ts';
 import type { Executor } from '../../../protocol/interfaces/executor.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { BootstrapBody } from '../../../state/members/commands.ts';
-import { bootstrap, clusterId } from '../../../state/members/table.ts';
+import { bootstrap } from '../../../state/members/table.ts';
 import { isWritable, readMigration, writeCredentials, writeMigration } from '../../../state/migration/record.ts';
 import { beginCompaction } from '../../../state/mvcc/compaction.ts';
 import { type StoreState, writeStoreState } from '../../../state/mvcc/store-state.ts';
@@ -74,8 +74,6 @@ export interface Restored {
 	readonly stateAt: Milliseconds;
 	/** The chain that was restored. */
 	readonly source: string;
-	/** The ID of the cluster that archived the chain. */
-	readonly origin: string;
 	readonly warnings: readonly string[];
 }
 
@@ -118,7 +116,6 @@ export async function restoreToPoint(options: PitrOptions, ports: RestorePorts):
 			throw new FatalError('snapshot_unusable', BEFORE_CUTOVER);
 		}
 		const { hash } = environment.engine.read(hashOf);
-		const origin = environment.engine.read(clusterId) ?? '';
 		const point = { index: index as Index, term: appliedTerm as Term };
 		environment.engine.write((view) => bootstrapCluster(view, { ...replay.state }, options));
 		environment.checkpointNow(point);
@@ -132,7 +129,6 @@ export async function restoreToPoint(options: PitrOptions, ports: RestorePorts):
 			users: !options.withoutAuth,
 			stateAt: recoveryPoint.kind === 'time' ? recoveryPoint.time : Math.max(time ?? 0, base.time),
 			source: base.chain,
-			origin,
 			warnings,
 		};
 	} finally {

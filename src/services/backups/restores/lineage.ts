@@ -12,8 +12,6 @@ export interface RestorePoint {
 	readonly stateAt: number | null;
 	/** The name of the backup or chain that was restored, if known. */
 	readonly source?: string;
-	/** The ID of the cluster whose backup or chain was restored, or empty if unknown. A restore with other peer URLs gives the cluster a new ID. */
-	readonly origin?: string;
 }
 
 export interface Restore extends RestorePoint {

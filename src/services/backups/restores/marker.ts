@@ -21,22 +21,17 @@ export const FORCED_MARKER = 'forced.json';
 
 type MarkerFile = typeof IMPORT_MARKER | typeof FORCED_MARKER;
 
-export function writeRestoreMarker(
-	dataDirectory: string,
-	{ revision, stateAt, source = '', origin = '' }: RestorePoint,
-	file: MarkerFile = IMPORT_MARKER,
-): void {
-	const marker: RestoreMarker = { importedAt: Date.now(), revision, stateAt, source, origin };
+export function writeRestoreMarker(dataDirectory: string, { revision, stateAt, source = '' }: RestorePoint, file: MarkerFile = IMPORT_MARKER): void {
+	const marker: RestoreMarker = { importedAt: Date.now(), revision, stateAt, source };
 	replaceFile(join(dataDirectory, file), Buffer.from(`${JSON.stringify(marker, null, '\t')}\n`));
 }
 
 /** Returns null if the file is missing or corrupt. A corrupt file must not prevent startup, because the other members have their own copies. */
 export function readRestoreMarker(dataDirectory: string, file: MarkerFile = IMPORT_MARKER): RestoreMarker | null {
 	try {
-		const stored = { ...JSON.parse(readFileSync(join(dataDirectory, file), 'utf8')) } as RestoreMarker;
-		const { importedAt, revision, stateAt, source = '', origin = '' } = stored;
+		const { importedAt, revision, stateAt, source = '' } = { ...JSON.parse(readFileSync(join(dataDirectory, file), 'utf8')) } as RestoreMarker;
 		const isValid = [importedAt, revision, stateAt ?? 0].every((number) => Number.isSafeInteger(number) && number >= 0);
-		return isValid ? { importedAt, revision, stateAt: stateAt ?? null, source, origin } : null;
+		return isValid ? { importedAt, revision, stateAt: stateAt ?? null, source } : null;
 	} catch (error) {
 		if (isMissing(error) || error instanceof SyntaxError) {
 			return null;

@@ -171,8 +171,8 @@ export class BackupManager {
 }
 
 /** Read access to the stored backups. It is independent of the schedule, so any API worker can use it. */
-export function storedBackups({ settings, clusterId, dataDirectory }: Omit<BackupManagerOptions, 'selfId'>) {
-	const where = { settings, runningCluster: clusterId };
+export function storedBackups({ settings, dataDirectory }: Pick<BackupManagerOptions, 'settings' | 'dataDirectory'>) {
+	const where = { settings };
 	return {
 		list: (): Promise<Outcome<JobResults['list']>> => runWork<'list'>({ task: 'list', where }),
 		verify: (name: string, restores: boolean): Promise<Outcome<JobResults['verify']>> =>

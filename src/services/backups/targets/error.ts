@@ -8,8 +8,6 @@ export type TargetErrorKind =
 	/** The data read differs from the data written. */
 	| 'damaged'
 	| 'missing'
-	/** Several backups fit the request, so the user must choose one by name. */
-	| 'ambiguous'
 	/** A setting is wrong, so retrying will not help. */
 	| 'settings'
 	/** No backup target is configured. */

@@ -7,12 +7,10 @@ import { readConfigFile } from '../../../config/file-on-disk.ts';
 import type { BackupTargetSettings } from '../../../config/settings/backups.ts';
 import { loadBackupTarget } from '../../../config/sources/borrowed.ts';
 import { ensureDirectory } from '../../../storage/fs/durable-files.ts';
-import { readArchiveHeartbeat } from '../archive-heartbeat.ts';
 import { FOLDER, lastIndexesOf, parseName } from '../archive-names.ts';
 import { futureWarning, isInFuture } from '../clock.ts';
-import { lastRestoreAt } from '../restores/lineage.ts';
-import { isRecorded, type RecordedRestore, readRestores, recordRestore } from '../restores/records.ts';
-import { type Sighting, successionOf } from '../restores/succession.ts';
+import { byState, lastRestoreAt } from '../restores/lineage.ts';
+import { isRecorded, type Recording, readRestores, readRestoresAndForced, recordRestore } from '../restores/records.ts';
 import type { ChosenBackup, FindNewestJob, GetJob, JobResults, ListJob, SendJob, TargetSource, VerifyJob } from '../run.ts';
 import type { BackupTarget } from '../target.ts';
 import { unencryptedName } from '../targets/encryption.ts';
@@ -33,18 +31,26 @@ export async function findNewest({ settings, clusterId, markers, forced, rolledB
 	const all = await readBackups(raw, folderOf(clusterId), restores);
 	const backups = all.map(withoutSuffix);
 	const now = Date.now();
-	// A forced member's date is needed only if its data predates a restore. Otherwise, it would abandon the later backups of an idle cluster.
-	const dated = forced.map((marker) => ((marker.stateAt ?? 0) < lastRestoreAt(restores) ? marker : { ...marker, stateAt: null }));
-	const unrecorded =
-		rolledBackTo === null
-			? [markers, ...dated.map((marker) => [marker])].filter((each) => !isRecorded(restores, { clusterId, backups, now, markers: each }))
-			: [[{ importedAt: now, revision: rolledBackTo, stateAt: null }]];
-	if (unrecorded.length > 0) {
-		const archived = (await raw.list(FOLDER)).flatMap(({ name }) => parseName(unencryptedName(name)) ?? []);
-		const contents = { chains: lastIndexesOf(archived), others: await listOtherClusters(raw, clusterId) };
-		for (const each of unrecorded) {
-			await recordRestore(raw, { clusterId, backups, now, markers: each }, contents);
+	const recording = {
+		clusterId,
+		backups,
+		now,
+		markers: rolledBackTo === null ? markers : [{ importedAt: now, revision: rolledBackTo, stateAt: null }],
+	};
+	const isRestored = rolledBackTo !== null || !isRecorded(restores, recording);
+	if (isRestored) {
+		await record(raw, recording);
+	}
+	for (const marker of forced) {
+		const recorded = await readRestoresAndForced(raw, clusterId);
+		// The date is needed only if the member's data predates a restore. Otherwise, it would abandon the later chains of an idle cluster.
+		const stateAt = (marker.stateAt ?? 0) < lastRestoreAt(recorded) ? marker.stateAt : null;
+		const forcing = { ...recording, markers: [{ ...marker, stateAt }], isForced: true };
+		if (!isRecorded(recorded, forcing)) {
+			await record(raw, forcing);
 		}
+	}
+	if (isRestored) {
 		return null;
 	}
 	const newest = backups.findLast(
@@ -53,16 +59,9 @@ export async function findNewest({ settings, clusterId, markers, forced, rolledB
 	return newest === undefined ? null : { ...newest, lastDated: lastDatedOf(all) };
 }
 
-/** Returns null if the listing fails, because a folder that belongs to another user must not stop this cluster's backups. */
-async function listOtherClusters(raw: BackupTarget, clusterId: string): Promise<readonly string[] | null> {
-	try {
-		return (await readBackups(raw, SNAPSHOTS, [])).filter((backup) => backup.clusterId !== clusterId).map(({ name }) => unencryptedName(name));
-	} catch (error) {
-		if (!(error instanceof TargetError)) {
-			throw error;
-		}
-		return null;
-	}
+async function record(raw: BackupTarget, recording: Recording): Promise<void> {
+	const archived = (await raw.list(FOLDER)).flatMap(({ name }) => parseName(unencryptedName(name)) ?? []);
+	await recordRestore(raw, recording, lastIndexesOf(archived));
 }
 
 /** Lists all backups at the target, including those of other clusters. Encrypted backups are listed even if no key is configured. */
@@ -105,12 +104,10 @@ export async function verifyBackup({ where, name, folder, restores }: VerifyJob)
 async function choose(where: TargetSource, wanted: string) {
 	const settings = settingsOf(where);
 	const { target, raw } = await openTarget(settings);
-	const restores = await readRestores(raw);
-	const backups = (await readBackups(raw, SNAPSHOTS, restores)).map(withoutSuffix);
+	const backups = (await readBackups(raw, SNAPSHOTS, await readRestores(raw))).map(withoutSuffix);
 	const hasKey = settings.keyFile !== '';
-	const readable = backups.filter(({ isEncrypted }) => isEncrypted === hasKey);
-	const choice = { target, restores, backups, readable, runningCluster: ('settings' in where && where.runningCluster) || null };
-	const found = wanted === LATEST ? await selectLatest(choice) : selectByName(wanted, choice);
+	const choice = { location: target.location, backups, readable: backups.filter(({ isEncrypted }) => isEncrypted === hasKey) };
+	const found = wanted === LATEST ? selectLatest(choice) : selectByName(wanted, choice);
 	if (found !== null) {
 		return { target, found };
 	}
@@ -120,10 +117,7 @@ async function choose(where: TargetSource, wanted: string) {
 }
 
 interface Choice {
-	readonly target: BackupTarget;
-	readonly restores: readonly RecordedRestore[];
-	/** The cluster of the member that started the job, if a member did. */
-	readonly runningCluster: string | null;
+	readonly location: string;
 	/** Oldest first. */
 	readonly backups: readonly PlacedBackup[];
 	/** The encrypted backups if a key is configured, and otherwise the unencrypted ones. */
@@ -131,22 +125,21 @@ interface Choice {
 }
 
 /** Returns null if there is no readable backup. Throws if the choice is ambiguous, or if the newest backup is not readable. */
-async function selectLatest(choice: Choice): Promise<ChosenBackup | null> {
-	const { target, backups, readable } = choice;
-	const clusters = [...new Set(readable.map(({ clusterId }) => clusterId))];
-	if (clusters[0] === undefined) {
+function selectLatest({ location, backups, readable }: Choice): ChosenBackup | null {
+	const last = readable.at(-1);
+	if (last === undefined) {
 		return null;
 	}
-	const { cluster, warnings } = clusters.length === 1 ? { cluster: clusters[0], warnings: [] } : await selectCluster(clusters, choice);
-	const own = backups.filter(({ clusterId }) => clusterId === cluster);
-	const current = own.filter(({ isAbandoned }) => !isAbandoned);
+	const clusters = new Set(readable.map(({ clusterId }) => clusterId));
+	if (clusters.size > 1) {
+		const several = `${location} has backups of ${clusters.size} clusters (${[...clusters].join(', ')})`;
+		throw new TargetError('missing', `${several}: specify a backup by name${successorHint(readable)}`);
+	}
+	const current = backups.filter(({ clusterId, isAbandoned }) => clusterId === last.clusterId && !isAbandoned);
 	const newest = current.at(-1);
 	if (newest === undefined) {
-		const all = `all backups in ${target.location} belong to a history that was abandoned by a restore`;
-		throw new TargetError(
-			'missing',
-			`${all}: to use one anyway, specify its name, such as ${(own.findLast((backup) => readable.includes(backup)) ?? own.at(-1))?.name}`,
-		);
+		const all = `all backups in ${location} belong to a history that was abandoned by a restore`;
+		throw new TargetError('missing', `${all}: to use one anyway, specify its name, such as ${last.name}`);
 	}
 	if (!readable.includes(newest)) {
 		const remedy = newest.isEncrypted ? 'is encrypted: set --backup-key-file' : 'is not encrypted: omit --backup-key-file';
@@ -155,36 +148,17 @@ async function selectLatest(choice: Choice): Promise<ChosenBackup | null> {
 	const rival = lastDatedOf(current.filter(({ restoredAt, at }) => restoredAt === newest.restoredAt && at > newest.at));
 	const cause = 'Either a clock was wrong, or the cluster was restored and did not record it. In the second case, specify a backup by name';
 	const conflict = rival === null ? [] : [`${newest.name} has the highest revision, but ${rival.name} has a later date. ${cause}`];
-	return { ...newest, warnings: [...warnings, ...(isInFuture(newest.at, Date.now()) ? [futureWarning(newest.name)] : []), ...conflict] };
+	return { ...newest, warnings: [...(isInFuture(newest.at, Date.now()) ? [futureWarning(newest.name)] : []), ...conflict] };
 }
 
-interface SelectedCluster {
-	readonly cluster: string;
-	readonly warnings: readonly string[];
-}
-
-/** Returns the cluster that has replaced the others in a restore. Throws if there is none. */
-async function selectCluster(clusters: readonly string[], { target, restores, backups, runningCluster }: Choice): Promise<SelectedCluster> {
-	const archiver = await readArchiveHeartbeat(target);
-	const sightings: readonly Sighting[] = [
-		...(archiver === null ? [] : [{ clusterId: archiver.cluster, at: archiver.covered }]),
-		...(runningCluster === null ? [] : [{ clusterId: runningCluster, at: Number.POSITIVE_INFINITY }]),
-	];
-	const succession = successionOf(backups, restores, sightings);
-	const several = `${target.location} has backups of ${clusters.length} clusters (${clusters.join(', ')})`;
-	if (succession.kind === 'unrelated') {
-		throw new TargetError('ambiguous', `${several}: specify a backup by name`);
+/** Names the newest backup of the cluster that was restored last. It is only a hint, because a rehearsal leaves the same record as a real restore. */
+function successorHint(backups: readonly PlacedBackup[]): string {
+	const last = backups.toSorted(byState).at(-1);
+	if (last === undefined || last.restoredAt === 0) {
+		return '';
 	}
-	const { clusterId: cluster, writtenAt } = succession.restore;
-	const restored = `was restored at ${new Date(writtenAt).toISOString()}`;
-	if (succession.kind === 'concurrent') {
-		const why = `${cluster} ${restored}, but ${succession.running} has kept running`;
-		throw new TargetError('ambiguous', `${several}: specify a backup by name. ${why}. If that was a rehearsal, remove ${folderOf(cluster)}`);
-	}
-	// Until the original cluster writes to the target again, nothing there distinguishes a rehearsal from a real restore.
-	const remedy =
-		"If that was a rehearsal, specify a backup by name. Otherwise, move the other clusters' folders out of the target to end this warning";
-	return { cluster, warnings: cluster === runningCluster ? [] : [`${several}. The latest backup is from ${cluster}, which ${restored}. ${remedy}`] };
+	const restored = `Cluster ${last.clusterId} was restored at ${new Date(last.restoredAt).toISOString()}, and its newest backup is ${last.name}`;
+	return `. ${restored}. To use latest again, move the folders of retired clusters and rehearsals out of ${SNAPSHOTS}/`;
 }
 
 /** Returns null if no backup matches. Throws if several do. */
@@ -194,7 +168,7 @@ function selectByName(wanted: string, { readable }: Choice): ChosenBackup | null
 	const exact = found.find(({ name }) => name === pattern);
 	if (exact === undefined && found.length > 1) {
 		throw new TargetError(
-			'ambiguous',
+			'missing',
 			`${JSON.stringify(wanted)} matches ${found.length} backups, such as ${found[0]?.name}: specify more of the name`,
 		);
 	}

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { copyDirectory, finishInterruptedSwap } from '../../../../src/admin/recovery/copy.ts';
 import { type Findings, investigate } from '../../../../src/admin/recovery/findings.ts';
+import { forkPointOf } from '../../../../src/admin/recovery/fork-point.ts';
 import { type Rebuilt, rebuildCluster } from '../../../../src/admin/recovery/rebuild.ts';
 import { FatalError } from '../../../../src/base/exit-codes.ts';
 import { hasEtcdBarrier } from '../../../../src/storage/data-dir/etcd-barrier.ts';
@@ -61,6 +62,23 @@ test('recovery: findings: entries that any survivor knows to be committed are ce
 		missing.map(({ name }) => name),
 		['m3', 'm4', 'm5'],
 	);
+});
+
+function forkRevisionOf(directories: readonly string[]): number | undefined {
+	const { survivors, replayed } = investigate(directories);
+	return forkPointOf(survivors[0], replayed)?.revision;
+}
+
+test('recovery: fork point: the uncertain entries that the survivor keeps are not abandoned', () => {
+	assert.equal(forkRevisionOf(leave({ slot: 1, terms: [1, 1, 1, 1, 1], commit: 2 })), 6);
+});
+
+test('recovery: fork point: a sole voter abandons no history', () => {
+	assert.equal(forkRevisionOf(leave({ slot: 1, terms: [1, 1], commit: 2, size: 1 })), undefined);
+});
+
+test('recovery: fork point: an empty store abandons no history', () => {
+	assert.equal(forkRevisionOf(leave({ slot: 1, terms: [], commit: 1 })), undefined);
 });
 
 test('recovery: findings: two of four members have every write, and two of three need no recovery', () => {

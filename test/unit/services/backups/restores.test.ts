@@ -8,7 +8,7 @@ import { chainName, nameOf } from '../../../../src/services/backups/archive-name
 import { chainsOf, chainsWithRevision } from '../../../../src/services/backups/pitr/catalog.ts';
 import { historyOf, isAbandoned, lineageOf, type Restore } from '../../../../src/services/backups/restores/lineage.ts';
 import type { RestoreMarker } from '../../../../src/services/backups/restores/marker.ts';
-import { readRestores } from '../../../../src/services/backups/restores/records.ts';
+import { readRestoresAndForced } from '../../../../src/services/backups/restores/records.ts';
 import { assessLogArchive } from '../../../../src/services/backups/schedule/log-health.ts';
 import { DirectoryTarget } from '../../../../src/services/backups/targets/directory.ts';
 import { writeName } from '../../../../src/services/backups/work/backup-name.ts';
@@ -62,17 +62,17 @@ class Target {
 	}
 
 	/** Does what a new leader does. */
-	async lead(markers: readonly RestoreMarker[], rolledBackTo: number | null = null, clusterId = 'a1'): Promise<void> {
-		await findNewest({ task: 'newest', settings: this.#settings, clusterId, markers, forced: [], rolledBackTo });
+	async lead(markers: readonly RestoreMarker[], rolledBackTo: number | null = null): Promise<void> {
+		await findNewest({ task: 'newest', settings: this.#settings, clusterId: 'a1', markers, forced: [], rolledBackTo });
 	}
 
-	/** Does what a leader does after --force-new-cluster. */
-	async leadForced(forced: RestoreMarker, markers: readonly RestoreMarker[] = []): Promise<void> {
-		await findNewest({ task: 'newest', settings: this.#settings, clusterId: 'a1', markers, forced: [forced], rolledBackTo: null });
+	/** Does what a leader does after --force-new-cluster. Returns the name of the newest backup. */
+	async leadForced(forced: RestoreMarker, markers: readonly RestoreMarker[] = []): Promise<string | undefined> {
+		return (await findNewest({ task: 'newest', settings: this.#settings, clusterId: 'a1', markers, forced: [forced], rolledBackTo: null }))?.name;
 	}
 
 	async restoredRevisions(): Promise<readonly number[]> {
-		return (await readRestores(new DirectoryTarget(this.#settings.target))).map(({ revision }) => revision);
+		return (await readRestoresAndForced(new DirectoryTarget(this.#settings.target))).map(({ revision }) => revision);
 	}
 
 	/** The revisions of the backups in their order, negative if abandoned. */
@@ -81,20 +81,8 @@ class Target {
 		return backups.map(({ revision, isAbandoned }) => (isAbandoned === true ? -revision : revision));
 	}
 
-	/** Records a restore of a backup of `from` as the cluster `to`, and returns the name of the restored cluster's first backup. */
-	async restore(hour: number, { from, to }: { readonly from: string; readonly to: string }): Promise<string> {
-		await this.lead([{ ...marker(hour, 10 - hour), origin: from }], null, to);
-		return this.add(hour, 10 - hour, { clusterId: to });
-	}
-
-	/** Writes the heartbeat of the cluster's log archiver. */
-	beat(hour: number, cluster: string): void {
-		mkdirSync(join(this.#settings.target, 'moments'));
-		writeFileSync(join(this.#settings.target, 'moments', 'keeper'), JSON.stringify({ format: 1, cluster, covered: NOW + hour * HOUR }));
-	}
-
-	latest(member: { readonly runningCluster?: string } = {}) {
-		return getBackup({ task: 'get', where: { settings: this.#settings, ...member }, name: 'latest', file: join(this.#settings.target, 'latest.db') });
+	latest() {
+		return getBackup({ task: 'get', where: { settings: this.#settings }, name: 'latest', file: join(this.#settings.target, 'latest.db') });
 	}
 }
 
@@ -118,55 +106,6 @@ test('backups: latest: an older backup is not chosen because the newest one is e
 	target.add(-2, 3);
 	target.add(-1, 4, { suffix: '.age' });
 	await assert.rejects(target.latest(), /is encrypted: set --backup-key-file/);
-});
-
-/** Returns a target with a backup of a1, and one of b2, which was restored from it. */
-async function restoredWithNewId(): Promise<{ readonly target: Target; readonly restored: string }> {
-	const target = new Target();
-	target.add(-9, 50);
-	return { target, restored: await target.restore(-3, { from: 'a1', to: 'b2' }) };
-}
-
-const KEPT_RUNNING = { kind: 'ambiguous', message: /b2 was restored at \S+, but a1 has kept running/ };
-
-test('backups: latest: follows a restore to a new cluster ID, with a warning about rehearsals', async () => {
-	const { target, restored } = await restoredWithNewId();
-	target.beat(-4, 'a1');
-	const { name, warnings } = await target.latest();
-	assert.deepEqual([name, /If that was a rehearsal/.test(warnings?.join() ?? '')], [restored, true]);
-});
-
-test('backups: latest: follows the last of several restores, also back to an earlier cluster ID', async () => {
-	const { target } = await restoredWithNewId();
-	const sibling = await target.restore(-2, { from: 'a1', to: 'c3' });
-	assert.equal((await target.latest()).name, sibling);
-	const first = await target.restore(-1, { from: 'c3', to: 'a1' });
-	assert.equal((await target.latest()).name, first);
-});
-
-test('backups: latest: a rehearsal is refused once the original has made another backup, whatever its date', async () => {
-	const { target } = await restoredWithNewId();
-	target.add(-8, 51);
-	await assert.rejects(target.latest(), KEPT_RUNNING);
-});
-
-test('backups: latest: a rehearsal is refused once the original has archived its log again', async () => {
-	const { target } = await restoredWithNewId();
-	target.beat(1, 'a1');
-	await assert.rejects(target.latest(), KEPT_RUNNING);
-});
-
-test('backups: latest: a member of the original never chooses the backup of a rehearsal', async () => {
-	const { target } = await restoredWithNewId();
-	await assert.rejects(target.latest({ runningCluster: 'a1' }), KEPT_RUNNING);
-});
-
-test('backups: latest: a restore does not replace an unrelated cluster', async () => {
-	const target = new Target();
-	target.add(-9, 50);
-	target.add(-9, 50, { clusterId: 'c3' });
-	await target.restore(-3, { from: 'a1', to: 'b2' });
-	await assert.rejects(target.latest(), { kind: 'ambiguous', message: /has backups of 3 clusters .*: specify a backup by name$/ });
 });
 
 test('backups: restores: histories are separated by the listing at each restore, whatever the dates', async () => {
@@ -230,20 +169,20 @@ test('backups: restores: a forced cluster is recorded once, although the import 
 	assert.deepEqual(await target.restoredRevisions(), [7, 9]);
 });
 
-test('backups: restores: a forced cluster keeps the backups that were made after its last write', async () => {
+test('backups: restores: forcing a nearly empty store abandons no backup, and makes none due', async () => {
 	const target = new Target();
-	target.add(-2, 9);
-	await target.leadForced({ ...marker(-1, 9), stateAt: NOW - 3 * HOUR });
-	assert.deepEqual(await target.listed(), [9]);
+	const good = target.add(-2, 9);
+	assert.equal(await target.leadForced(marker(-1, 2)), good);
+	target.add(0, 2);
+	assert.deepEqual([await target.listed(), (await target.latest()).name], [[2, 9], good]);
 });
 
-test('backups: restores: a cluster that is forced from a directory older than a restore undoes that restore', async () => {
+test('backups: latest: a restore to a new cluster ID may be a rehearsal, so its backup is named but not chosen', async () => {
 	const target = new Target();
-	target.add(-5, 20);
+	target.add(-9, 50, { clusterId: 'b2' });
 	await target.lead([marker(-3, 10)]);
-	target.add(-2, 15);
-	await target.leadForced({ ...marker(-1, 20), stateAt: NOW - 4 * HOUR });
-	assert.deepEqual(await target.listed(), [20, -15]);
+	const restored = target.add(-2, 10);
+	await assert.rejects(target.latest(), { message: new RegExp(`backups of 2 clusters .* newest backup is ${restored}. To use latest again`) });
 });
 
 test('backups: restores: a chain belongs to the restored cluster if it is new or has grown, whatever its timestamps', () => {
