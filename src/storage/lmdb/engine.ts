@@ -227,6 +227,10 @@ export class LmdbReader implements EngineReader {
 		}
 	}
 
+	get treeCount(): number {
+		return this.trees.length;
+	}
+
 	/** Number of pinned views. */
 	get pinned(): number {
 		return this.#pins.size;

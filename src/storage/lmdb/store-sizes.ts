@@ -1,6 +1,6 @@
 /** Measures a store for the decisions about disk space (fs/full-disk.ts). */
 import type { ReadView } from '../../base/engine.ts';
-import { TREE } from '../../base/store-trees.ts';
+import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import { readHeader, readRevisionKey, revisionKey } from '../../state/mvcc/history.ts';
 import { compactRevision } from '../../state/mvcc/store-state.ts';
 import type { StoreFileSizes } from '../fs/full-disk.ts';
@@ -15,6 +15,10 @@ const LATEST_EXCESS_BYTES = 24;
  * them by lease or by deadline. It needs no space for the v2 tree, because each copied page is emptied and then reused.
  */
 export function storeSizesOf(reader: LmdbReader): StoreFileSizes {
+	// A store generation may be opened with other trees than the member's.
+	if (reader.treeCount < STORE_TREE_NAMES.length) {
+		return { ...reader.sizes(), deletionBytesMax: 0 };
+	}
 	const latestBytes = Math.max(0, reader.treeBytes(TREE.latest) - deletedKeyBytes(reader));
 	return { ...reader.sizes(), deletionBytesMax: 2 * latestBytes + reader.treeBytes(TREE.leases) + reader.treeBytes(TREE.v2_deadlines) };
 }
