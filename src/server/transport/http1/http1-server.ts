@@ -10,6 +10,7 @@ import { type ChangeArrivingBytes, RequestInput } from '../../http/request-input
 import { SocketBacklog } from '../../memory/backlog.ts';
 import { allowHalfClose } from './half-close.ts';
 import { Http1Scheduler } from './request-scheduler.ts';
+import { UnmergedResponse } from './unmerged-response.ts';
 
 /** `requestMilliseconds` limits the time to receive a request's body. It does not limit the response, so long polls are unaffected. */
 export interface Http1Options {
@@ -47,6 +48,7 @@ export class ClientHttp1 {
 		this.#pools = pools;
 		const scheduler = new Http1Scheduler(handle);
 		this.#server = createServer({
+			ServerResponse: UnmergedResponse,
 			maxHeaderSize: HEADER_BYTES_MAX,
 			headersTimeout: options.headersMilliseconds,
 			// The timeout of node:http would include the wait for the input pool.
