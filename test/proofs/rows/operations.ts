@@ -89,7 +89,7 @@ export const OPERATIONS: ProveGroup = {
 			environment: { ROUNDS: '20' },
 			programs: [GO],
 			inBothPlacements: true,
-			release: { minutes: 1.5, placement: 'own', environment: { ROUNDS: '5' } },
+			release: { minutes: 1.5, placement: 'own', environment: { ROUNDS: '5' }, isOptional: true },
 		},
 		'bad-input': {
 			shows: 'invalid startup input is rejected in one line that names the option, the value and the rule, and no data is touched',

@@ -32,7 +32,7 @@ test('mvcc: long lists: rows are sorted by value across packed runs, with ties i
 		const key = Buffer.from(`k${i}`);
 		const body = encodeKeyValue({ key, createRevision: 1, modRevision: 1, version: 1, value: Uint8Array.of(i % 7), lease: 0n });
 		bodies.push(body);
-		rows.add({ main: i, sub: 1, create: 2, version: 3, key, body });
+		rows.add({ main: i, sub: 1, create: 2, version: 3, lease: 0n, key, body });
 	}
 	const taken = numbers
 		.map(() => rows.take(({ main }) => bodies[main]))
