@@ -17,7 +17,7 @@ import type { ActorContext, OpenActor } from '../src/runtime/threads/actor-threa
 import { measureCpuWait } from '../src/server/dashboard/cpu-wait.ts';
 import { openWorkerDashboard } from '../src/server/dashboard/wiring.ts';
 import { openDiagnostics } from '../src/server/diagnostics/wiring.ts';
-import { guardDisk, openDiskGates } from '../src/server/disk/wiring.ts';
+import { guardDisk, openDiskGates, pollVoterDisks } from '../src/server/disk/wiring.ts';
 import { factsRoute } from '../src/server/http/facts-route.ts';
 import { maybePromoteSelf, openChanges } from '../src/server/members/wiring.ts';
 import { followMemoryLimit, openPools } from '../src/server/memory/wiring.ts';
@@ -113,6 +113,7 @@ async function openFeatures(context: ApiContext) {
 				watchV2Exposure(context);
 				maybePromoteSelf(context, changes);
 			}
+			pollVoterDisks(context, diskGates);
 			reconciler?.begin();
 			migration.refresh();
 			const routes = [...diagnostics.routes, facts, ...(backups?.routes ?? []), ...v2];

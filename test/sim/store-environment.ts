@@ -94,6 +94,10 @@ export class SimStoreEnvironment implements StoreEnvironment, ReaderProvider {
 		return this.#isCheckpointing && this.#writes - this.#writesCheckpointed > this.#world.plan.beyondCheckpointMax;
 	}
 
+	get isSpaceLow(): boolean {
+		return false;
+	}
+
 	get sweepMustWait(): boolean {
 		return this.mustWait;
 	}

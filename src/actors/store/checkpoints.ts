@@ -77,14 +77,18 @@ export class StoreCheckpoints {
 		});
 	}
 
-	/** Makes all free pages reusable. LMDB reuses the pages that a commit has freed only once a later commit is the durable checkpoint. */
-	releaseFreePages(applied: AppliedPoint): void {
-		if (applied.index <= this.#synced) {
-			const { engine } = this.#ports.environment;
-			engine.commit();
-			engine.write((view) => writeStoreState(view, readStoreState(view)));
-			this.takeNow(applied);
+	/**
+	 * Makes all free pages reusable. LMDB reuses the pages that a commit has freed only once a later commit is the durable checkpoint. Returns false,
+	 * and does nothing, if the WAL is behind.
+	 */
+	releaseFreePages(applied: AppliedPoint): boolean {
+		if (applied.index > this.#synced) {
+			return false;
 		}
+		const { engine } = this.#ports.environment;
+		engine.commit();
+		engine.write((view) => writeStoreState(view, readStoreState(view)));
+		return this.takeNow(applied);
 	}
 
 	/** Checkpoints synchronously. Returns false, and does nothing, if the WAL is behind. */

@@ -18,6 +18,8 @@ export interface LargeEntryPorts {
 
 /** Deleting this many keys takes roughly a tenth of a second. */
 export const LARGE_DELETION_KEYS = 10_000;
+/** The threshold on a nearly full disk, where the free pages are released before a large entry. This many keys can take a mebibyte. */
+export const LOW_SPACE_DELETION_KEYS = 256;
 
 /** The messages whose handlers do not use the engine, provided that all earlier entries were committed to LMDB. */
 const HANDLED_MEANWHILE: ReadonlySet<Inbox<'store'>['kind']> = new Set(['apply', 'wal_synced', 'await_store', 'lease_request', 'read_granted']);

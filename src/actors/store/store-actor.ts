@@ -33,7 +33,7 @@ import { type CommitsOptions, StoreCommits } from './commits.ts';
 import { CompactionSweep } from './compaction-sweep.ts';
 import { StoreDefragmentation } from './defragmentation.ts';
 import { type DeferredResponse, type ExecutedBatch, StoreEntries } from './entries.ts';
-import { LARGE_DELETION_KEYS, LargeEntry } from './large-entry.ts';
+import { LARGE_DELETION_KEYS, LargeEntry, LOW_SPACE_DELETION_KEYS } from './large-entry.ts';
 import { LeaderCommands, type LeaderProposer } from './leader-commands.ts';
 import { Lessor } from './lessor/lessor.ts';
 import { type MaintenanceOptions, StoreMaintenance } from './maintenance.ts';
@@ -86,6 +86,8 @@ export class StoreActor implements Actor<'store'> {
 	#keyspace = { revision: 1, compactRevision: -1 };
 	readonly #queue = new ApplyQueue();
 	#large: LargeEntry | null = null;
+	/** True if the next entry is a large one that has not begun. */
+	#isBeforeLarge = false;
 	#hasSkippedTick = false;
 	#draining = false;
 	#ticksBehind = 0;
@@ -309,13 +311,13 @@ export class StoreActor implements Actor<'store'> {
 		if (environment.mustWait) {
 			return;
 		}
-		if (!this.#queue.isEmpty) {
-			const { isBeforeLarge } = this.#execute();
+		if (!this.#queue.isEmpty && !this.#isBeforeLarge) {
+			this.#isBeforeLarge = this.#execute().isBeforeLarge;
 			this.#maybeCheckpoint();
-			if (isBeforeLarge) {
-				this.#beginLarge();
-				return;
-			}
+		}
+		if (this.#isBeforeLarge) {
+			this.#maybeBeginLarge();
+			return;
 		}
 		if (this.#snapshots.hasReceived && this.#queue.isEmpty) {
 			this.#snapshots.install();
@@ -377,7 +379,7 @@ export class StoreActor implements Actor<'store'> {
 	/** Applies the queued entries up to the first large one, or until they must wait for a checkpoint. */
 	#execute(): ExecutedBatch {
 		const { environment } = this.#ports;
-		const { largeDeletionKeys = LARGE_DELETION_KEYS } = this.#options;
+		const { largeDeletionKeys = environment.isSpaceLow ? LOW_SPACE_DELETION_KEYS : LARGE_DELETION_KEYS } = this.#options;
 		const responses = this.#commits.newResponses();
 		const began = this.#meter.now();
 		const limits = { largeDeletionKeys, mustWait: () => environment.mustWait };
@@ -388,11 +390,13 @@ export class StoreActor implements Actor<'store'> {
 		return batch;
 	}
 
-	#beginLarge(): void {
-		// The deletion was admitted on the assumption that it can use all free pages (server/disk/deletion-gate.ts).
-		if ((this.#options.maintenance.quota.freeBytes() ?? SHORT_BELOW_BYTES) < SHORT_BELOW_BYTES) {
-			this.#checkpoints.releaseFreePages(this.#applied);
+	/** On a nearly full disk, the entry waits for the WAL, because it was admitted on the assumption that it can use all free pages. */
+	#maybeBeginLarge(): void {
+		const isShort = (this.#options.maintenance.quota.freeBytes() ?? SHORT_BELOW_BYTES) < SHORT_BELOW_BYTES;
+		if ((isShort || this.#ports.environment.isSpaceLow) && !this.#checkpoints.releaseFreePages(this.#applied)) {
+			return;
 		}
+		this.#isBeforeLarge = false;
 		const finished = (postponed: readonly (() => void)[]): void => {
 			this.#large = null;
 			for (const work of postponed) {

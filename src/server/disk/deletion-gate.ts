@@ -4,15 +4,17 @@
  *
  * A member counts as short of space before it loses the space to delete all keys (storage/fs/full-disk.ts). The cost of a deletion is therefore
  * computed only while a voter is short, and a deletion is refused only if other files, or writes through other members, have taken that space.
+ * While no voter is known to be short, a deletion is proposed at once.
  */
 import type { EngineReader, ReadView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
+import type { ClientCall } from '../../protocol/interfaces/proposal-done.ts';
 import { type AuthContext, checkTxn } from '../../state/auth/check.ts';
 import { checkLeaseWrite } from '../../state/auth/check-lease.ts';
-import { type Deletion, DeletionCost, type FindPages, isSmallDeletion } from '../../state/lease/deletion-cost.ts';
+import { type Deletion, DeletionCost, type FindPages } from '../../state/lease/deletion-cost.ts';
 import { hasRangeDeletion } from '../../state/lease/deletion-size.ts';
 import { DISK_CHECK_MILLISECONDS } from './disk-guard.ts';
-import type { VoterDisk, VoterDisks } from './voter-disks.ts';
+import type { VoterDisks } from './voter-disks.ts';
 
 export interface DeletionGatePorts {
 	/** Returns the reader of the store's current generation. */
@@ -20,21 +22,24 @@ export interface DeletionGatePorts {
 	readonly findPages: FindPages;
 	/** An upper bound of the space that a deletion of all keys needs. */
 	readonly deletionBytesMax: () => number;
-	/** Measures this member's DiskState.usableBytes. Returns null unless the member is a voter. */
+	/** Measures this member's DiskState.usableBytes. Returns null at no cost unless the member is a voter that is short of space. */
 	readonly ownUsableBytes: () => number | null;
 	/** Waits until reads see all entries that this member has applied. */
 	readonly awaitApplied: (done: () => void) => void;
-	readonly voters: Pick<VoterDisks, 'recent' | 'query'>;
+	readonly voters: Pick<VoterDisks, 'last' | 'query'>;
 	readonly later: (milliseconds: number, work: () => void) => void;
 }
 
 export interface DeletionRequest {
 	readonly deletion: Deletion;
+	readonly call: ClientCall;
 	/** A deletion that the store will deny needs no space, and its sender must not learn how many keys it covers. */
 	readonly isPermitted: (view: ReadView) => boolean;
 	/** Must call `settled` once the outcome is known or the proposal has timed out. */
 	readonly propose: (settled: () => void) => void;
 	readonly refuse: (advice: string) => void;
+	/** Called if the call has ended, or has waited too long for other deletions. */
+	readonly drop: () => void;
 }
 
 interface Limit {
@@ -42,10 +47,25 @@ interface Limit {
 	readonly usableBytes: number;
 }
 
-/** Left for what follows the deletion: LMDB's free list, the checkpoint's file, and the first step of a compaction. */
+interface Check {
+	readonly limit: Limit;
+	readonly cost: DeletionCost;
+	/** Counts from 1. Each round uses newer reports. */
+	readonly round: number;
+}
+
+export const POLL_MILLISECONDS = 1_000;
+/** While no voter is short, the voters are queried only once in this many polls. */
+export const AMPLE_POLLS = 2;
+/**
+ * Left for what follows the deletion: LMDB's free list, the checkpoint's file, and the first step of a compaction. A deletion that
+ * needs no more than this is always admitted.
+ */
 const SPARE_BYTES = 2 ** 20;
 /** After this time, the reports of the other voters reflect the deletions and compactions that have finished. */
 const REPORT_MILLISECONDS = 2 * DISK_CHECK_MILLISECONDS;
+/** A deletion is dropped once it has waited for this many rounds of reports. */
+const ROUNDS_MAX = 25;
 /** Beyond this many keys, the upper bound may decide, because visiting millions of keys would take longer than a client waits. */
 const VISITED_KEYS_MIN = 50_000;
 /** The advised part takes this share of the space. The last part's tombstones outlast the compaction, and the defragmentation must copy them. */
@@ -68,91 +88,105 @@ export function isDeletionPermitted(context: AuthContext, deletion: Deletion): b
 export class DeletionGate {
 	readonly #selfName: string;
 	readonly #ports: DeletionGatePorts;
-	/** Large deletions run one at a time while not all keys could be deleted, or each would count on the same space. Each entry is a request in flight. */
-	readonly #queue: DeletionRequest[] = [];
+	/** The cost of the admitted deletions that the reports may not reflect yet. Without it, each would count on the same space. */
+	#pendingBytes = 0;
+	#polls = 0;
 
 	constructor(selfName: string, ports: DeletionGatePorts) {
 		this.#selfName = selfName;
 		this.#ports = ports;
 	}
 
-	/** False for a request that can be proposed without a call of `admit`. */
-	isLarge(deletion: Deletion): boolean {
-		return (deletion.kind === 'lease_revoke' || hasRangeDeletion(deletion)) && !this.#read((view) => isSmallDeletion(view, deletion));
-	}
-
-	admit(request: DeletionRequest): void {
-		this.#ports.voters.recent((reports) => {
-			const limit = this.#limitOf(reports);
-			if (limit === null || !this.#read(request.isPermitted)) {
-				request.propose(NOTHING);
-			} else if (this.#fitsAllKeys(limit)) {
-				this.#decide(request, limit, NOTHING);
-			} else if (this.#queue.push(request) === 1) {
-				this.#checkQueue(reports.length === 0 ? 0 : REPORT_MILLISECONDS);
-			}
-		});
-	}
-
-	/** Decides on the first request of the queue with fresh reports, and continues once that request has settled. */
-	#checkQueue(delayMilliseconds: number): void {
-		const { later, voters, awaitApplied } = this.#ports;
-		const [request] = this.#queue;
-		if (request === undefined) {
-			return;
+	/** Must be called every POLL_MILLISECONDS. It renews the reports of the other voters, unless the store is too small for any refusal. */
+	poll(): void {
+		const { voters, deletionBytesMax } = this.#ports;
+		const isAnyShort = voters.last.some(({ disk }) => (disk?.usableBytes ?? null) !== null);
+		this.#polls += 1;
+		if (isAnyShort || (this.#polls % AMPLE_POLLS === 0 && deletionBytesMax() > SPARE_BYTES)) {
+			voters.query(NOTHING);
 		}
-		const next = (): void => {
-			this.#queue.shift();
-			this.#checkQueue(delayMilliseconds);
-		};
-		later(delayMilliseconds, () => awaitApplied(() => voters.query((reports) => this.#decide(request, this.#limitOf(reports), next))));
 	}
 
-	#decide(request: DeletionRequest, limit: Limit | null, settled: () => void): void {
-		if (limit === null) {
-			request.propose(settled);
-			return;
-		}
-		const cost = this.#read((view) => new DeletionCost(view, request.deletion));
-		this.#compare(cost, limit, (advice) => {
-			if (advice === null) {
-				request.propose(settled);
-			} else {
-				request.refuse(advice);
-				settled();
-			}
-		});
+	/** False for a request that can be proposed without a call of `admit`. It does not read the store unless this member is short of space. */
+	mustCheck(deletion: Deletion): boolean {
+		return (deletion.kind === 'lease_revoke' || hasRangeDeletion(deletion)) && this.#findLimit() !== null;
 	}
 
-	#fitsAllKeys({ usableBytes }: Limit): boolean {
-		return this.#ports.deletionBytesMax() + SPARE_BYTES <= usableBytes;
-	}
-
-	/** Computes the cost in steps, so that the worker serves other requests meanwhile. Passes null to `done` if the deletion fits. */
-	#compare(cost: DeletionCost, limit: Limit, done: (advice: string | null) => void): void {
-		const bytesMax = Math.max(SPARE_BYTES, limit.usableBytes - SPARE_BYTES);
-		this.#read((view) => cost.step(view, this.#ports.findPages));
-		if (cost.bytes > bytesMax) {
-			const keys = Number(Math.ceil((PART_SHARE * cost.keys * bytesMax) / cost.bytes).toPrecision(1));
-			const problem = `member ${limit.member} can use only ${Math.floor(limit.usableBytes / MEBIBYTE)} MiB`;
-			const inParts = `delete at most ${keys} keys at a time, run a physical compaction after each part, and then defragment`;
-			done(`${problem}; remove other files from its disk, or ${inParts}`);
-		} else if (cost.isComplete || (cost.keys >= VISITED_KEYS_MIN && this.#fitsAllKeys(limit))) {
-			done(null);
+	admit(request: DeletionRequest, round = 1): void {
+		const limit = this.#findLimit();
+		if (limit === null || !this.#read(request.isPermitted)) {
+			request.propose(NOTHING);
 		} else {
-			this.#ports.later(0, () => this.#compare(cost, limit, done));
+			this.#computeCost(request, { limit, round, cost: this.#read((view) => new DeletionCost(view, request.deletion)) });
 		}
+	}
+
+	/** Works in steps, so that the worker serves other requests meanwhile. */
+	#computeCost(request: DeletionRequest, check: Check): void {
+		const { findPages, deletionBytesMax, later } = this.#ports;
+		const { cost, limit } = check;
+		this.#read((view) => cost.step(view, findPages));
+		if (cost.isComplete || cost.bytes > bytesMaxOf(limit)) {
+			this.#decide(request, check);
+		} else if (cost.keys >= VISITED_KEYS_MIN && deletionBytesMax() <= bytesMaxOf(limit)) {
+			request.propose(NOTHING);
+		} else {
+			later(0, () => (request.call.isOver ? request.drop() : this.#computeCost(request, check)));
+		}
+	}
+
+	/** The reports of the first round may predate a compaction, so only later ones justify a refusal. */
+	#decide(request: DeletionRequest, { cost, limit, round }: Check): void {
+		const bytesMax = bytesMaxOf(limit);
+		if (cost.bytes <= SPARE_BYTES) {
+			request.propose(NOTHING);
+		} else if (this.#pendingBytes + cost.bytes <= bytesMax) {
+			const bytes = Math.ceil(cost.bytes);
+			this.#pendingBytes += bytes;
+			request.propose(() => this.#afterFreshReports(() => this.#release(bytes)));
+		} else if (cost.bytes > bytesMax && round > 1) {
+			request.refuse(adviceFor(cost, limit));
+		} else if (round < ROUNDS_MAX) {
+			this.#afterFreshReports(() => (request.call.isOver ? request.drop() : this.admit(request, round + 1)));
+		} else {
+			request.drop();
+		}
+	}
+
+	#release(bytes: number): void {
+		this.#pendingBytes -= bytes;
+	}
+
+	#afterFreshReports(done: () => void): void {
+		const { later, awaitApplied, voters } = this.#ports;
+		later(REPORT_MILLISECONDS, () => awaitApplied(() => voters.query(done)));
 	}
 
 	/** Returns the voter with the least space, or null if no voter is known to be short. */
-	#limitOf(reports: readonly VoterDisk[]): Limit | null {
-		const others = reports.map(({ member, disk }) => ({ member: member.name, usableBytes: disk?.usableBytes ?? null }));
-		const all = [{ member: this.#selfName, usableBytes: this.#ports.ownUsableBytes() }, ...others];
-		const limits = all.filter((each): each is Limit => each.usableBytes !== null);
-		return limits.sort((a, b) => a.usableBytes - b.usableBytes)[0] ?? null;
+	#findLimit(): Limit | null {
+		const ownBytes = this.#ports.ownUsableBytes();
+		let limit = ownBytes === null ? null : { member: this.#selfName, usableBytes: ownBytes };
+		for (const { member, disk } of this.#ports.voters.last) {
+			const usableBytes = disk?.usableBytes ?? null;
+			if (usableBytes !== null && (limit === null || usableBytes < limit.usableBytes)) {
+				limit = { member: member.name, usableBytes };
+			}
+		}
+		return limit;
 	}
 
 	#read<T>(work: (view: ReadView) => T): T {
 		return this.#ports.reader().read(work);
 	}
+}
+
+function bytesMaxOf({ usableBytes }: Limit): number {
+	return Math.max(SPARE_BYTES, usableBytes - SPARE_BYTES);
+}
+
+function adviceFor(cost: DeletionCost, limit: Limit): string {
+	const keys = Number(Math.ceil((PART_SHARE * cost.keys * bytesMaxOf(limit)) / cost.bytes).toPrecision(1));
+	const problem = `member ${limit.member} can use only ${Math.floor(limit.usableBytes / MEBIBYTE)} MiB`;
+	const inParts = `delete at most ${keys} keys at a time, run a physical compaction after each part, and then defragment`;
+	return `${problem}; remove other files from its disk, or ${inParts}`;
 }

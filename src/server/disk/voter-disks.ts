@@ -1,6 +1,5 @@
 /**
- * Gives an API worker recent reports on the disks of the other voters. They are queried only when a request depends on them, and concurrent
- * requests share one round of queries.
+ * Gives an API worker recent reports on the disks of the other voters. Concurrent callers share one round of queries.
  */
 import type { DiskState } from '../../protocol/disk-messages.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
@@ -31,11 +30,16 @@ export class VoterDisks {
 	#reportedAt = Number.NEGATIVE_INFINITY;
 	/** The members whose last query failed. A round does not wait for them, or one hanging member would delay every request. */
 	readonly #silent = new Set<string>();
-	/** Null unless a round is running. Each entry belongs to a request in flight, which bounds the list. */
+	/** Null unless a round is running. Each entry belongs to a recent request or poll, and a round ends within a bounded time. */
 	#waiting: Done[] | null = null;
 
 	constructor(ports: VoterDisksPorts) {
 		this.#ports = ports;
+	}
+
+	/** The last reports, however old they are. */
+	get last(): readonly VoterDisk[] {
+		return this.#reports;
 	}
 
 	/** Calls `done` synchronously if the last reports are still valid. It passes the same array until the reports are renewed. */

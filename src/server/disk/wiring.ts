@@ -8,7 +8,7 @@ import { list } from '../../state/members/table.ts';
 import type { DiskGates } from '../grpc/service-context.ts';
 import type { ApiContext } from '../wiring.ts';
 import { repeat } from '../wiring.ts';
-import { DeletionGate } from './deletion-gate.ts';
+import { DeletionGate, POLL_MILLISECONDS } from './deletion-gate.ts';
 import { DISK_CHECK_MILLISECONDS, DiskGuard } from './disk-guard.ts';
 import { VoterDisks } from './voter-disks.ts';
 import { WriteForwarding } from './write-forwarding.ts';
@@ -34,18 +34,22 @@ export function openDiskGates(context: ApiContext): DiskGates {
 		fetchDiskState: diskStateFetcher(context, GATE_QUERY_MILLISECONDS),
 		now: () => performance.now(),
 	});
-	return {
-		forwarding: new WriteForwarding({ apiWorkers: config.apiLanes, isVoter: () => !worker.isLearner }, { voters, later }),
-		deletions: new DeletionGate(config.name, {
-			reader: () => worker.reader,
-			findPages: (tree, keys) => readers.findPages(tree, keys),
-			deletionBytesMax: () => readers.sizes().deletionBytesMax,
-			ownUsableBytes: () => (worker.isLearner ? null : readers.usableBytes()),
-			awaitApplied: (done) => worker.awaitApplied(done, null),
-			voters,
-			later,
-		}),
-	};
+	const deletions = new DeletionGate(config.name, {
+		reader: () => worker.reader,
+		findPages: (tree, keys) => readers.findPages(tree, keys),
+		deletionBytesMax: () => readers.sizes().deletionBytesMax,
+		ownUsableBytes: () => (worker.disk.isShort && !worker.isLearner ? readers.usableBytes() : null),
+		awaitApplied: (done) => worker.awaitApplied(done, null),
+		voters,
+		later,
+	});
+	return { deletions, forwarding: new WriteForwarding({ apiWorkers: config.apiLanes, isVoter: () => !worker.isLearner }, { voters, later }) };
+}
+
+/** Must not be called before the store is open. */
+export function pollVoterDisks(context: ApiContext, { deletions }: DiskGates): void {
+	// Reading the store could block this thread while the disk is unresponsive.
+	repeat(context, () => context.worker.disk.waitedMilliseconds === 0 && deletions.poll(), POLL_MILLISECONDS);
 }
 
 function diskStateFetcher({ peers, closed }: ApiContext, milliseconds?: number) {

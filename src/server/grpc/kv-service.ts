@@ -160,16 +160,21 @@ function proposeFairly(context: KvContext, proposed: Proposed, request: Uint8Arr
 	const { kind, identity, operation } = proposed;
 	const begin = (caller: FairCaller): void => {
 		const deletions = context.diskGates?.deletions;
-		if (operation === undefined || deletions === undefined || !deletions.isLarge(operation)) {
+		if (operation === undefined || deletions === undefined || !deletions.mustCheck(operation)) {
 			send(caller, null);
 			return;
 		}
 		deletions.admit({
 			deletion: operation,
+			call,
 			isPermitted: (view) => isDeletionPermitted({ view, auth: context.tables.of(view), identity }, operation),
 			propose: (settled) => send(caller, settled),
 			refuse: (advice) => {
 				failWithDetail(call, CODES.deletion_exceeds_disk.code, advice);
+				context.writes.leave(caller);
+			},
+			drop: () => {
+				failWithCode(call, CODES.too_many_requests.code);
 				context.writes.leave(caller);
 			},
 		});

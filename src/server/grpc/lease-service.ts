@@ -87,9 +87,10 @@ function revoke(context: LeaseContext, request: Uint8Array, call: RpcCall, ident
 	const deletion = decodeLeaseRevoke(request);
 	if (deletion === null) {
 		failMalformed(call);
-	} else if (context.diskGates?.deletions.isLarge(deletion) === true) {
+	} else if (context.diskGates?.deletions.mustCheck(deletion) === true) {
 		context.diskGates.deletions.admit({
 			deletion,
+			call,
 			isPermitted: (view) => isDeletionPermitted({ view, auth: context.tables.of(view), identity }, deletion),
 			propose: (settled) => {
 				const respond = responderFor(call);
@@ -100,6 +101,7 @@ function revoke(context: LeaseContext, request: Uint8Array, call: RpcCall, ident
 				proposeWrite(context, COMMAND_KIND.lease_revoke, request, forCall(call, done), identity);
 			},
 			refuse: (advice) => failWithDetail(call, CODES.deletion_exceeds_disk.code, advice),
+			drop: () => failWithCode(call, CODES.too_many_requests.code),
 		});
 	} else {
 		proposeWrite(context, COMMAND_KIND.lease_revoke, request, responderFor(call), identity);

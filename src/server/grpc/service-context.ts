@@ -37,7 +37,7 @@ export interface StoreSizes {
 /** The checks that depend on the disks of the other members. */
 export interface DiskGates {
 	readonly forwarding: Pick<WriteForwarding, 'admit'>;
-	readonly deletions: Pick<DeletionGate, 'isLarge' | 'admit'>;
+	readonly deletions: Pick<DeletionGate, 'poll' | 'mustCheck' | 'admit'>;
 }
 
 export interface ServicePorts {

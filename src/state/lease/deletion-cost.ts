@@ -27,7 +27,7 @@ type Part =
 /** `lease` is null for a tombstone, which a deletion skips. The key is valid only during the call. Returns false to stop. */
 type VisitKey = (key: Uint8Array, lease: bigint | null) => boolean;
 
-/** The limits of one step. A deletion that takes only one step is small. */
+/** The limits of one step. */
 const STEP_RECORDS_MAX = 1_024;
 const STEP_KEY_BYTES_MAX = 2 ** 19;
 
@@ -42,11 +42,6 @@ const BUCKET_ENTRY_BYTES = 56;
 const LEASE_ROW_BYTES = 14;
 /** Once this share of the copied pages of `leases` has been removed, LMDB merges those pages, and reuses them within the same transaction. */
 const EMPTIED_SHARE = 1 / 3;
-
-/** True if the deletion is too small to be worth a check. Both branches of a transaction count, so that its compares need not be evaluated. */
-export function isSmallDeletion(view: ReadView, deletion: Deletion): boolean {
-	return visitStep(view, partsOf(null, deletion), () => {}).length === 0;
-}
 
 /** Each step may use a later view, so that no read transaction stays open for long. */
 export class DeletionCost {
@@ -101,8 +96,8 @@ export class DeletionCost {
 	}
 }
 
-/** Without a view, both branches of each transaction are included. Overlapping ranges are merged, because a key is deleted only once. */
-function partsOf(view: ReadView | null, deletion: Deletion): readonly Part[] {
+/** Overlapping ranges are merged, because a key is deleted only once. */
+function partsOf(view: ReadView, deletion: Deletion): readonly Part[] {
 	if (deletion.kind === 'lease_revoke') {
 		return [{ kind: 'lease', lo: EMPTY_BYTES, id: deletion.id }];
 	}
@@ -111,7 +106,7 @@ function partsOf(view: ReadView | null, deletion: Deletion): readonly Part[] {
 	return new IntervalSet(nonEmpty).intervals.map(({ lo, hi }) => ({ kind: 'range', lo, hi }));
 }
 
-function operationsOf(view: ReadView | null, operation: Operation): readonly Operation[] {
+function operationsOf(view: ReadView, operation: Operation): readonly Operation[] {
 	if (!hasRangeDeletion(operation)) {
 		return [];
 	}
@@ -119,7 +114,7 @@ function operationsOf(view: ReadView | null, operation: Operation): readonly Ope
 		return [operation];
 	}
 	const { compares, success, failure } = operation;
-	const taken = view === null ? [...success, ...failure] : compareAll(view, compares, LATEST) ? success : failure;
+	const taken = compareAll(view, compares, LATEST) ? success : failure;
 	return taken.flatMap((each) => operationsOf(view, each));
 }
 

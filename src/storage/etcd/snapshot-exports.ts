@@ -1,6 +1,6 @@
 /**
- * Serves Snapshot requests on an API worker: a background thread writes the file while the worker streams it. The file is unlinked once open, so its
- * space is freed when the stream ends, the client disconnects or the process exits. Files left by a crash are removed at startup.
+ * Serves Snapshot requests on an API worker: a background thread writes the file while the worker streams it. The file is removed when the stream
+ * ends or the client disconnects. Files left by an exit or a crash are removed at startup.
  */
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -95,8 +95,11 @@ export class WorkerSnapshotExports implements SnapshotExports {
 				return null;
 			}
 			const handle = await open(file, 'r');
-			await rm(file);
-			return streamOf(handle, job, () => (this.#open -= 1));
+			// The file keeps its name while it is read, so that it counts as a temporary file (fs/store-headroom.ts).
+			return streamOf(handle, job, () => {
+				this.#open -= 1;
+				rm(file, { force: true }).catch(log);
+			});
 		} catch (error) {
 			log(error);
 			return null;

@@ -6,8 +6,9 @@ import type { Tree } from '../../base/engine.ts';
 import { STORE_MAP_BYTES } from '../../base/limits.ts';
 import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import type { ReaderProvider } from '../../protocol/interfaces/reader-provider.ts';
-import { type StoreFileSizes, storeHeadroomBytesAt, usableBytesAt, withWalHeadroom } from '../fs/full-disk.ts';
+import { type StoreFileSizes, usableBytesAt, withWalHeadroom } from '../fs/full-disk.ts';
 import { heldPath } from '../fs/held-directories.ts';
+import { StoreHeadroom } from '../fs/store-headroom.ts';
 import { type LmdbReader, openLmdbReader } from './engine.ts';
 import { LmdbFileView } from './file-view.ts';
 import { storeSizesOf } from './store-sizes.ts';
@@ -15,12 +16,14 @@ import { storeSizesOf } from './store-sizes.ts';
 export class LmdbReaders implements ReaderProvider {
 	readonly #storeDirectory: string;
 	readonly #walDirectory: string | null;
+	readonly #headroom: StoreHeadroom;
 	#newest: LmdbReader | null = null;
 
 	/** `walDirectory` is set if the WAL is outside the data directory. `sizes` then reports the free space of the fuller disk. */
 	constructor(dataDirectory: string, walDirectory: string | null = null) {
 		this.#walDirectory = walDirectory;
 		this.#storeDirectory = heldPath(dataDirectory, 'store');
+		this.#headroom = new StoreHeadroom(dataDirectory);
 	}
 
 	openGeneration(generation: number): LmdbReader {
@@ -37,7 +40,7 @@ export class LmdbReaders implements ReaderProvider {
 	/** Sizes of the most recently opened generation. */
 	sizes(): StoreFileSizes & { readonly freeBytes: number | null } {
 		const sizes = storeSizesOf(must(this.#newest, 'an open generation'));
-		return { ...sizes, freeBytes: withWalHeadroom(storeHeadroomBytesAt(this.#storeDirectory, sizes), this.#walDirectory) };
+		return { ...sizes, freeBytes: withWalHeadroom(this.#headroom.measure(this.path, sizes), this.#walDirectory) };
 	}
 
 	/** See DiskState.usableBytes. */

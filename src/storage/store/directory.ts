@@ -19,10 +19,10 @@ import type { DefragmentFailure } from '../../protocol/defragment-messages.ts';
 import type { AppliedPoint, ArrivingSnapshot, CheckpointGate, Defragmenter, StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
 import { asDiskFault, ensureDirectory, fsyncDirectory, isSystemError, removeInBackground, removeNowFreeLater } from '../fs/durable-files.ts';
-import { storeHeadroomBytesAt } from '../fs/full-disk.ts';
 import { heldPath } from '../fs/held-directories.ts';
 import { removeGradually } from '../fs/remove-gradually.ts';
 import { logProgress } from '../fs/snapshot-progress.ts';
+import { StoreHeadroom } from '../fs/store-headroom.ts';
 import { storeSizesOf } from '../lmdb/store-sizes.ts';
 import { StoreCurrent } from './current.ts';
 import { DefragmentRun } from './defragment-run.ts';
@@ -52,6 +52,7 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 	readonly #ports: StoreDirectoryPorts;
 	readonly #currentFile: StoreCurrent;
 	readonly #spoolPath: string;
+	readonly #headroom: StoreHeadroom;
 	#generation: number;
 	/** The highest generation that has been begun. Numbers are not reused, because an abandoned directory is deleted in the background. */
 	#newest: number;
@@ -88,6 +89,7 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		this.#ports = ports;
 		this.#currentFile = new StoreCurrent(heldPath(options.dataDirectory, 'store'));
 		this.#spoolPath = heldPath(options.dataDirectory, 'spool');
+		this.#headroom = new StoreHeadroom(options.dataDirectory);
 		ensureDirectory(this.#currentFile.directory);
 		ensureDirectory(this.#spoolPath);
 		fsyncDirectory(heldPath(options.dataDirectory));
@@ -125,6 +127,10 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		return this.#current.mustWait;
 	}
 
+	get isSpaceLow(): boolean {
+		return this.#current.isSpaceLow;
+	}
+
 	get sweepMustWait(): boolean {
 		return this.#current.sweepMustWait;
 	}
@@ -139,7 +145,7 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 
 	/** Returns the disk space available to the store, minus a margin, or null if it is unknown. */
 	headroomBytes(): number | null {
-		return storeHeadroomBytesAt(this.path, storeSizesOf(this.#current.engine));
+		return this.#headroom.measure(this.path, storeSizesOf(this.#current.engine));
 	}
 
 	/** Database size, LMDB commit and checkpoint metrics, under etcd's names. */

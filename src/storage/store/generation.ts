@@ -200,6 +200,10 @@ export class StoreGeneration {
 		return isBehind || this.#space.isSpent(dirtied + this.engine.deferredBytes);
 	}
 
+	get isSpaceLow(): boolean {
+		return this.#space.isLow;
+	}
+
 	get sweepMustWait(): boolean {
 		const isDiskBehind = this.#running !== null && this.#dirtiedSince() > SWEEP_SHARE * BEYOND_CHECKPOINT_BYTES_MAX;
 		return !this.#closed && (isDiskBehind || this.#needsSpace || this.#space.isHeldByReader);

@@ -8,6 +8,8 @@ import assert from 'node:assert/strict';
 import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { AMPLE_POLLS, POLL_MILLISECONDS } from '../../../src/server/disk/deletion-gate.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { EtcdCaller } from '../../support/clients/etcd-caller.ts';
 import { LeaseClient } from '../../support/clients/lease-client.ts';
@@ -100,6 +102,8 @@ async function leaveFree({ cluster, disks }: Site, positions: readonly number[],
 		const isShort = async () => (await cluster.members[position].client.errors()).some((text) => text.includes('short of disk space'));
 		await eventually(isShort, { what: 'low disk space' });
 	}
+	// Nothing shows when the other API workers have learned of it, except a deletion, which would end the member if it came too early.
+	await sleep(2 * AMPLE_POLLS * POLL_MILLISECONDS);
 }
 
 /** Returns the advised number of keys. */

@@ -2,14 +2,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { StallDetector } from '../../../../src/actors/raft/stall-detector.ts';
-import { LARGE_DELETION_KEYS } from '../../../../src/actors/store/large-entry.ts';
+import { LARGE_DELETION_KEYS, LOW_SPACE_DELETION_KEYS } from '../../../../src/actors/store/large-entry.ts';
+import type { Index } from '../../../../src/base/brand.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { encodeLeaseGrant } from '../../../../src/protocol/etcdpb/lease-codec.ts';
 import { RESPONSE_FOLLOWS } from '../../../../src/protocol/messages.ts';
 import { Leader } from './lessor-harness.ts';
-import { command } from './store-harness.ts';
+import { command, StoreHarness } from './store-harness.ts';
 
 const LARGE = 1n;
 const BYSTANDER = 2n;
@@ -135,4 +136,22 @@ test('store: large entry: a series of them does not keep a lease from expiring',
 		leader.store.runStep();
 	}
 	assert.deepEqual(leader.commitExpiries(), [[3n]]);
+});
+
+test('store: large entry: on a nearly full disk, a deletion of a few hundred keys waits for the WAL, and then for a checkpoint', () => {
+	const store = StoreHarness.bootstrapped();
+	store.environment.isSpaceLow = true;
+	store.walEnd = 1;
+	store.apply(Array.from({ length: LOW_SPACE_DELETION_KEYS }, (_, i) => put(`k${i}`)));
+	const { first } = store.apply([DELETIONS['a range deletion']]);
+	const run = (): unknown => {
+		store.actor.endIteration();
+		while (store.runStep()) {}
+		const applied = store.posted.flatMap(({ message }) => (message.kind === 'applied' ? message.upTo : [])).at(-1);
+		return { applied, checkpointed: store.environment.synchronousCheckpoints.at(-1)?.index ?? 0 };
+	};
+	store.environment.synchronousCheckpoints.length = 0;
+	assert.deepEqual(run(), { applied: first - 1, checkpointed: 0 });
+	store.actor.receive({ kind: 'wal_synced', upTo: first as Index });
+	assert.deepEqual(run(), { applied: first, checkpointed: first - 1 });
 });

@@ -1,4 +1,4 @@
-/** Tests an API worker's snapshot exports against a fake offload pool: the file is unlinked once open, and the limits hold. */
+/** Tests an API worker's snapshot exports against a fake offload pool: the file is removed once closed, and the limits hold. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
@@ -36,6 +36,8 @@ function write({ job, finish }: Offloaded): void {
 	finish({ ok: true, text: DIGEST });
 }
 
+const untilRemoved = () => eventually(() => fs.readdirSync(directory).length === 0, { what: 'the file to be removed' });
+
 /** Returns null on a read error. */
 async function read(file: SnapshotFile): Promise<Buffer | null> {
 	const buffer = Buffer.alloc(100_000);
@@ -55,16 +57,17 @@ async function readAll(file: SnapshotFile): Promise<Buffer> {
 	}
 }
 
-test('exports: the file is unlinked, and is read completely with its digest', async () => {
+test('exports: the file is read completely with its digest, and is then removed', async () => {
 	const { exporter, jobs } = openExports();
 	const outcome = new Promise<SnapshotFile | number>((resolve) => exporter.begin(resolve));
 	write(jobs[0] as Offloaded);
 	const file = await outcome;
 	assert.ok(typeof file === 'object');
-	assert.deepEqual([file.size, fs.readdirSync(directory)], [CONTENT.length, []]);
+	assert.deepEqual([file.size, fs.readdirSync(directory).length], [CONTENT.length, 1]);
 	assert.ok((await readAll(file)).equals(CONTENT));
 	assert.equal(Buffer.from(file.digest()).toString('hex'), DIGEST);
 	file.close();
+	await untilRemoved();
 });
 
 test('exports: a canceled export signals the job, and leaves no file even if the job finishes', async () => {
@@ -74,7 +77,7 @@ test('exports: a canceled export signals the job, and leaves no file even if the
 	cancel();
 	assert.equal(new ExportProgress(first.job.progress).isWanted, false);
 	write(first);
-	await eventually(() => fs.readdirSync(directory).length === 0, { what: 'the file to be removed' });
+	await untilRemoved();
 });
 
 test('exports: the start of the file is read while the remainder is being written', async () => {
@@ -98,6 +101,7 @@ test('exports: the start of the file is read while the remainder is being writte
 	finish({ ok: true, text: DIGEST });
 	assert.ok(Buffer.concat([...parts.map((part) => part ?? Buffer.alloc(0)), await remainder]).equals(CONTENT));
 	file.close();
+	await untilRemoved();
 });
 
 test('exports: a write failure halfway causes a read error, and closing the file cancels the job', async () => {

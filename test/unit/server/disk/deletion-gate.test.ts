@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { EMPTY_BYTES } from '../../../../src/base/bytes.ts';
+import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
+import { AMPLE_POLLS, DeletionGate } from '../../../../src/server/disk/deletion-gate.ts';
+import { VoterDisks } from '../../../../src/server/disk/voter-disks.ts';
+import type { MemberRecord } from '../../../../src/state/members/record.ts';
+import { LATEST } from '../../../../src/state/mvcc/latest-tree.ts';
+import { Mutation } from '../../../../src/state/mvcc/mutation.ts';
+import { emptyStoreState } from '../../../../src/state/mvcc/store-state.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
+
+const MIB = 2 ** 20;
+const engine = new MemoryEngine(STORE_TREE_NAMES);
+engine.write((view) => {
+	const mutation = new Mutation({ view, state: emptyStoreState(), latest: LATEST, changes: [] });
+	for (let i = 0; i < 4_000; i++) {
+		const key = Buffer.from(`k${i}`.padEnd(400, '.'));
+		mutation.put({ kind: 'put', key, value: EMPTY_BYTES, lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false });
+	}
+	mutation.finish();
+});
+
+const rangeOf = (key: string, end: string) => ({ kind: 'delete_range', key: Buffer.from(key), rangeEnd: Buffer.from(end), prevKv: false }) as const;
+/** Its tombstones take a little less than 2 MiB. */
+const LARGE = rangeOf('k', 'l');
+const SMALL = rangeOf('k10', 'k11');
+
+/** The other voter has reported `usableBytes`, which is null for an ample disk. */
+function setUp(usableBytes: number | null, deletionBytesMax = 100 * MIB) {
+	const other = { usableBytes, queries: 0 };
+	const responses: (() => void)[] = [];
+	const steps: (() => void)[] = [];
+	const timers: (() => void)[] = [];
+	const voters = new VoterDisks({
+		otherVoters: () => [{ id: '1', name: 'other' } as MemberRecord],
+		fetchDiskState: (_, done) => {
+			other.queries += 1;
+			responses.push(() => done({ roomBytes: 0, usableBytes: other.usableBytes, isSlow: false }));
+		},
+		now: () => 0,
+	});
+	const gate = new DeletionGate('self', {
+		reader: () => engine,
+		findPages: () => [],
+		deletionBytesMax: () => deletionBytesMax,
+		ownUsableBytes: () => null,
+		awaitApplied: (done) => done(),
+		voters,
+		later: (milliseconds, work) => (milliseconds === 0 ? steps : timers).push(work),
+	});
+	const runAll = (queue: (() => void)[]): void => {
+		while (queue.length > 0) {
+			queue.shift()?.();
+		}
+	};
+	const nextRound = (): void => {
+		runAll(timers.splice(0));
+		runAll(responses);
+		runAll(steps);
+	};
+	const submit = (deletion: typeof LARGE) => {
+		const call = { isOver: false, outcome: 'waiting', settle: (): void => {} };
+		gate.admit({
+			deletion,
+			call,
+			isPermitted: () => true,
+			propose: (settle) => Object.assign(call, { outcome: 'proposed', settle }),
+			refuse: () => Object.assign(call, { outcome: 'refused' }),
+			drop: () => Object.assign(call, { outcome: 'dropped' }),
+		});
+		runAll(steps);
+		return call;
+	};
+	for (let i = 0; i < AMPLE_POLLS; i++) {
+		gate.poll();
+	}
+	nextRound();
+	return { gate, other, submit, nextRound };
+}
+
+test('deletion gate: with ample disks, a deletion needs no check and no query', () => {
+	const { gate, other } = setUp(null);
+	assert.deepEqual([gate.mustCheck(LARGE), other.queries], [false, 1]);
+});
+
+test('deletion gate: the voters are not polled for a store that is too small for a refusal', () => {
+	assert.equal(setUp(null, MIB).other.queries, 0);
+});
+
+test('deletion gate: a deletion is checked once a poll has found a voter short of space', () => {
+	assert.equal(setUp(0).gate.mustCheck(LARGE), true);
+});
+
+test('deletion gate: a small deletion is proposed at once, even with no space left', () => {
+	assert.equal(setUp(0).submit(SMALL).outcome, 'proposed');
+});
+
+test('deletion gate: deletions that fit together are proposed at once, and the next waits until they have settled', () => {
+	const { submit, nextRound } = setUp(6 * MIB);
+	const calls = [submit(LARGE), submit(LARGE), submit(LARGE)];
+	nextRound();
+	assert.deepEqual(
+		calls.map(({ outcome }) => outcome),
+		['proposed', 'proposed', 'waiting'],
+	);
+	calls[0]?.settle();
+	nextRound();
+	nextRound();
+	assert.equal(calls[2]?.outcome, 'proposed');
+});
+
+test('deletion gate: only a fresh report justifies a refusal', () => {
+	const outcomes = [2 * MIB, 4 * MIB].map((usableBytes) => {
+		const { other, submit, nextRound } = setUp(2 * MIB);
+		const call = submit(LARGE);
+		other.usableBytes = usableBytes;
+		nextRound();
+		return call.outcome;
+	});
+	assert.deepEqual(outcomes, ['refused', 'proposed']);
+});
+
+test('deletion gate: a waiting deletion is dropped once its call has ended, or after a bounded time', () => {
+	const { submit, nextRound } = setUp(4 * MIB);
+	const [, canceled, patient] = [submit(LARGE), submit(LARGE), submit(LARGE)] as const;
+	canceled.isOver = true;
+	nextRound();
+	assert.deepEqual([canceled.outcome, patient.outcome], ['dropped', 'waiting']);
+	for (let i = 0; i < 100; i++) {
+		nextRound();
+	}
+	assert.equal(patient.outcome, 'dropped');
+});
