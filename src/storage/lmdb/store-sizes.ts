@@ -8,6 +8,8 @@ import type { LmdbReader } from './engine.ts';
 
 /** A deleted key takes this much more in a page of `latest` than the value of its record in `history`. */
 const LATEST_EXCESS_BYTES = 24;
+/** A record of `latest` takes at most one page, unless its key is longer than LMDB allows. */
+const RECORD_BYTES_MAX = 4_096;
 
 /**
  * A deletion is one LMDB transaction, so it cannot reuse the pages that it replaces. At worst it copies every page of `latest`, and appends a
@@ -19,23 +21,27 @@ export function storeSizesOf(reader: LmdbReader): StoreFileSizes {
 	if (reader.treeCount < STORE_TREE_NAMES.length) {
 		return { ...reader.sizes(), deletionBytesMax: 0 };
 	}
-	const latestBytes = Math.max(0, reader.treeBytes(TREE.latest) - deletedKeyBytes(reader));
+	const latestBytes = liveLatestBytes(reader);
 	return { ...reader.sizes(), deletionBytesMax: 2 * latestBytes + reader.treeBytes(TREE.leases) + reader.treeBytes(TREE.v2_deadlines) };
 }
 
 /**
- * Estimates the part of `latest` that holds the keys deleted at the compact revision. A compaction keeps those, and during NOSPACE no put can create
+ * Estimates the size of `latest` without the keys deleted at the compact revision. A compaction keeps those, and during NOSPACE no put can create
  * a later revision. If space were kept for deleting them again, the alarm would never clear.
  */
-function deletedKeyBytes(reader: LmdbReader): number {
+function liveLatestBytes(reader: LmdbReader): number {
+	const treeBytes = reader.treeBytes(TREE.latest);
 	const { keys, keyBytes } = reader.readNested(deletionAtCompaction);
 	if (keys === 0) {
-		return 0;
+		return treeBytes;
 	}
 	// Each key that has been written again has a second record in `history`.
 	const counts = reader.recordCounts();
-	const rewrittenMax = (counts[TREE.history] ?? 0) - (counts[TREE.latest] ?? 0);
-	return Math.max(0, keys - rewrittenMax) * keyBytes;
+	const records = counts[TREE.latest] ?? 0;
+	const rewrittenMax = (counts[TREE.history] ?? 0) - records;
+	const deleted = Math.max(0, keys - rewrittenMax);
+	// The second bound keeps the unused parts of the deleted keys' pages from counting, which can be half of the tree.
+	return Math.max(0, Math.min(treeBytes - deleted * keyBytes, (records - deleted) * RECORD_BYTES_MAX));
 }
 
 /** Judges by the revision's last change. A revision with many changes is a deletion, since --max-txn-ops limits the puts. */

@@ -8,9 +8,10 @@ import { runToCompletion } from '../../../../src/base/jobs/steps.ts';
 import { STORE_TREE_NAMES, TREE } from '../../../../src/base/store-trees.ts';
 import { type Deletion, DeletionCost } from '../../../../src/state/lease/deletion-cost.ts';
 import { executeGrant, executeRevoke } from '../../../../src/state/lease/execute.ts';
+import { beginCompaction, compactSlice, isSweepPending } from '../../../../src/state/mvcc/compaction.ts';
 import { LATEST } from '../../../../src/state/mvcc/latest-tree.ts';
 import { Mutation } from '../../../../src/state/mvcc/mutation.ts';
-import { emptyStoreState } from '../../../../src/state/mvcc/store-state.ts';
+import { emptyStoreState, writeStoreState } from '../../../../src/state/mvcc/store-state.ts';
 import { executeV2 } from '../../../../src/state/v2/execute.ts';
 import { encodeV2Request, V2_OPERATION, type V2Request } from '../../../../src/state/v2/request-codec.ts';
 import { openLmdbEngine } from '../../../../src/storage/lmdb/engine.ts';
@@ -115,4 +116,29 @@ test('deletion cost: a v2 directory needs almost no space', () => {
 	const shares = [engine.treeBytes(TREE.v2), engine.sizes().fileBytes - before.fileBytes].map((bytes) => bytes / before.treeBytes);
 	engine.close();
 	assert.ok(Math.max(...shares) < 0.05, `the share of the tree that is left, and the growth of the file: ${shares}`);
+});
+
+test('deletion cost: no space is kept once all keys are deleted and compacted, even if their pages are partly empty', () => {
+	const path = makeTempDirectory('deletion-cost');
+	const engine = openLmdbEngine({ path, trees: STORE_TREE_NAMES, mapBytes: 2 ** 30, mode: 'checkpointed', pinAtOpening: true });
+	const shared = { state: emptyStoreState(), latest: LATEST, changes: [] };
+	engine.write((view) => {
+		const puts = new Mutation({ ...shared, view });
+		for (let i = 0; i < 1_000; i++) {
+			const key = Buffer.from(String((i * 7_919) % 1_000).padEnd(400, '.'));
+			puts.put({ kind: 'put', key, value: EMPTY_BYTES, lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false });
+		}
+		puts.finish();
+		const deletion = new Mutation({ ...shared, view });
+		runToCompletion(deletion.deleteRange(ALL));
+		deletion.finish();
+		beginCompaction(shared.state, shared.state.revision);
+		while (isSweepPending(shared.state)) {
+			compactSlice(view, shared.state, { isSpent: () => false });
+		}
+		writeStoreState(view, shared.state);
+	});
+	const { deletionBytesMax } = storeSizesOf(engine);
+	engine.close();
+	assert.equal(deletionBytesMax, 0);
 });
