@@ -24,6 +24,7 @@ export interface InitialCheck {
 	readonly clusterId: string;
 	/** This member's ID in hex. */
 	readonly selfId: string;
+	readonly slot: number;
 	readonly restoredState: string | undefined;
 	readonly tls: PeerTls;
 	readonly logger: Logger;
@@ -68,7 +69,7 @@ export async function checkBeforeServing(check: InitialCheck): Promise<StartedCh
 }
 
 async function compare(check: InitialCheck, progress: Progress): Promise<void> {
-	const { reader, clusterId, selfId, restoredState, tls, logger, peerMilliseconds } = check;
+	const { reader, clusterId, selfId, slot, restoredState, tls, logger, peerMilliseconds } = check;
 	const members = reader.read(list);
 	const others = members.filter(({ id }) => id !== selfId);
 	if (others.length === 0) {
@@ -85,7 +86,7 @@ async function compare(check: InitialCheck, progress: Progress): Promise<void> {
 		onMismatch = resolve;
 	});
 	const peers = others.map(async ({ id, peerUrls }) => {
-		const headers = identityHeaders({ clusterId, selfId, to: id, restoredState });
+		const headers = identityHeaders({ clusterId, selfId, to: id, slot, restoredState });
 		const remote = await callPeer(HASH, revision, { urls: peerUrls, headers, tls }, peerMilliseconds);
 		const own = remote?.code === CODES.ok.code ? await hashing : null;
 		if (own === null || remote?.compactRevision !== own.compactRevision) {

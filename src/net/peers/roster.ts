@@ -13,7 +13,7 @@ import type { PeerAddress } from '../../protocol/interfaces/peer-links.ts';
 import { isId } from '../../state/members/storage.ts';
 import type { ProcessId } from './admission.ts';
 import { processIdOf, REMOVED_REFUSAL } from './link.ts';
-import { identityHeaders, isSlot } from './rpcs.ts';
+import { identityHeaders, isSlot, SLOT_HEADER } from './rpcs.ts';
 import { doubtOf, mismatchOf, restoredStateOf } from './strangers.ts';
 
 export interface RosterOptions {
@@ -32,7 +32,6 @@ export interface RosterOptions {
 
 export type PeerCheck = { readonly ok: true; readonly from: Slot } | { readonly ok: false; readonly status: number; readonly reason: string };
 
-const SLOT_HEADER = 'X-Quorate-Slot';
 const URLS_HEADER = 'X-PeerURLs';
 const GUESTS_MAX = 64;
 const URLS_MAX = 16;
@@ -93,10 +92,10 @@ export class PeerRoster {
 	/** The request headers by which this member identifies itself to `member`. */
 	headersTo(member: PeerAddress): Record<string, string> {
 		const { selfId, selfSlot, advertiseUrls, versionText, restoredState } = this.#options;
+		const clusterId = must(this.#clusterId, 'the cluster ID, which dialing requires');
 		return {
-			...identityHeaders({ clusterId: must(this.#clusterId, 'the cluster ID, which dialing requires'), selfId, to: member.id, restoredState }),
+			...identityHeaders({ clusterId, selfId, to: member.id, slot: selfSlot, restoredState }),
 			'X-Server-Version': versionText,
-			[SLOT_HEADER]: String(selfSlot),
 			[URLS_HEADER]: (this.#byId.get(selfId)?.urls ?? advertiseUrls).join(','),
 		};
 	}
@@ -133,7 +132,7 @@ export class PeerRoster {
 		// A cluster that was taken over from etcd has no restored state, but numbers its members differently from a restored one.
 		const slot = headers[SLOT_HEADER.toLowerCase()];
 		if (member !== undefined && slot !== undefined && slot !== String(member.slot)) {
-			return refuse(412, `restored state mismatch: the caller has the ID ${from}, but its data directory is from another history of this cluster`);
+			return refuse(412, `restored state mismatch: the data directories of ${this.selfId} and ${from} are from different histories of this cluster`);
 		}
 		// RPCs and releases before 0.7.0 send no process ID.
 		const processId = processIdOf(headers);

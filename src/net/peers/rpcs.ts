@@ -252,18 +252,22 @@ export async function callPeer<Input, Output>(
 	return null;
 }
 
+export const SLOT_HEADER = 'X-Quorate-Slot';
+
 interface CallIdentity {
 	readonly clusterId: string;
 	readonly selfId: string;
 	readonly to: string;
-	/** If present, a process with another history refuses the call (strangers.ts). */
+	/** With these two, a process with another history refuses the call (roster.ts). */
+	readonly slot?: number;
 	readonly restoredState?: string | undefined;
 }
 
 /** Returns the headers that identify the cluster, the sender and the recipient. */
-export function identityHeaders({ clusterId, selfId, to, restoredState }: CallIdentity): Record<string, string> {
+export function identityHeaders({ clusterId, selfId, to, slot, restoredState }: CallIdentity): Record<string, string> {
 	const restored = restoredState === undefined ? {} : { [RESTORED_STATE_HEADER]: restoredState };
-	return { 'X-Etcd-Cluster-ID': clusterId, 'X-Server-From': selfId, 'X-Raft-To': to, ...restored };
+	const numbered = slot === undefined ? {} : { [SLOT_HEADER]: String(slot) };
+	return { 'X-Etcd-Cluster-ID': clusterId, 'X-Server-From': selfId, 'X-Raft-To': to, ...numbered, ...restored };
 }
 
 /** Returns null unless the text is a JSON array of objects and `read` accepts every one. */

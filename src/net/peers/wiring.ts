@@ -28,7 +28,7 @@ type Peer = Pick<MemberRecord, 'id' | 'peerUrls'>;
 export type PeerClient = Awaited<ReturnType<typeof openPeerClient>>;
 
 export async function openPeerClient(
-	{ config, self: { clusterId, memberId: selfId, restoredState } }: ActorContext<'api'>,
+	{ config, self: { clusterId, memberId: selfId, slot, restoredState } }: ActorContext<'api'>,
 	logger: Logger,
 	callInReverse: CallInReverse,
 ) {
@@ -37,7 +37,7 @@ export async function openPeerClient(
 	const reverse = new ReverseCalls(callInReverse);
 	const targetOf = ({ id, peerUrls }: Peer) => ({
 		urls: peerUrls,
-		headers: identityHeaders({ clusterId, selfId, to: id, restoredState }),
+		headers: identityHeaders({ clusterId, selfId, to: id, slot, restoredState }),
 		tls,
 		connections,
 	});
@@ -57,8 +57,8 @@ export async function openPeerClient(
 export async function checkStore({ config, self, facts, executor }: ActorContext<'api'>, readers: LmdbReaders, { tls }: PeerClient, logger: Logger) {
 	const reader = readers.openGeneration(facts.generation);
 	const timeouts = { waitMilliseconds: requestMillisecondsOf(config), peerMilliseconds: hashTimeoutMilliseconds(config.quotaBackendBytes) };
-	const { clusterId, memberId: selfId, restoredState } = self;
-	const { done, cancel } = await checkBeforeServing({ reader, clusterId, selfId, restoredState, tls, logger, ...timeouts });
+	const { clusterId, memberId: selfId, slot, restoredState } = self;
+	const { done, cancel } = await checkBeforeServing({ reader, clusterId, selfId, slot, restoredState, tls, logger, ...timeouts });
 	const fail = (error: unknown): void =>
 		executor.run(() => {
 			throw error;

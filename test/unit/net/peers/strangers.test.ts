@@ -1,6 +1,7 @@
 /** Processes that have the cluster's IDs, but another restored state, are kept out. Only the responses to its own dials end a member. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { callPeer, HASH, identityHeaders } from '../../../../src/net/peers/rpcs.ts';
 import { NOT_RESTORED } from '../../../../src/state/members/restored-state.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { addressOf, CLUSTER_ID, introduce, Recorder, TestCluster, UNREACHABLE_URL } from './peer-harness.ts';
@@ -93,6 +94,17 @@ test("peer network: strangers: an old machine with etcd's data is refused even a
 	]);
 	await Promise.race([Promise.all([a, old].map(untilRefusedOften)), a.ups.untilCount(1), old.ups.untilCount(1)]);
 	assert.deepEqual([a.ups.values, old.ups.values], [[], []]);
+});
+
+test("peer network: strangers: an old machine with etcd's data gives a restored member no hash to compare", LIMIT, async (t) => {
+	const { open } = openSites(t);
+	const [a, old] = [await open(1, RESTORED), await open(2, undefined)];
+	point(old, [{ ...a, slot: 100 }, old]);
+	const hashAs = (slot) => {
+		const headers = identityHeaders({ clusterId: CLUSTER_ID, selfId: a.id, to: old.id, slot, restoredState: RESTORED });
+		return callPeer(HASH, 1, { urls: [old.url], headers, tls: null }, LIMIT.timeout);
+	};
+	assert.deepEqual([await hashAs(a.slot), (await hashAs(100))?.revision], [null, 1]);
 });
 
 for (const state of [NOT_RESTORED, undefined]) {
