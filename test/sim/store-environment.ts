@@ -94,8 +94,8 @@ export class SimStoreEnvironment implements StoreEnvironment, ReaderProvider {
 		return this.#isCheckpointing && this.#writes - this.#writesCheckpointed > this.#world.plan.beyondCheckpointMax;
 	}
 
-	get isSpaceLow(): boolean {
-		return false;
+	get freeBytes(): number {
+		return Number.POSITIVE_INFINITY;
 	}
 
 	get sweepMustWait(): boolean {

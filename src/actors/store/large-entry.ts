@@ -18,8 +18,15 @@ export interface LargeEntryPorts {
 
 /** Deleting this many keys takes roughly a tenth of a second. */
 export const LARGE_DELETION_KEYS = 10_000;
-/** The threshold on a nearly full disk, where the free pages are released before a large entry. This many keys can take a mebibyte. */
+/** The lowest threshold, for a full disk. This many keys can take a mebibyte. */
 export const LOW_SPACE_DELETION_KEYS = 256;
+/** Four pages, which is more than the deletion of one key can take. */
+const DELETED_KEY_BYTES_MAX = 16 * 2 ** 10;
+
+/** Returns the number of keys from which a deletion is large. On a nearly full disk, that includes each one that might exceed the free space. */
+export function largeDeletionKeysFor(freeBytes: number): number {
+	return Math.max(LOW_SPACE_DELETION_KEYS, Math.min(LARGE_DELETION_KEYS, Math.floor(freeBytes / DELETED_KEY_BYTES_MAX)));
+}
 
 /** The messages whose handlers do not use the engine, provided that all earlier entries were committed to LMDB. */
 const HANDLED_MEANWHILE: ReadonlySet<Inbox<'store'>['kind']> = new Set(['apply', 'wal_synced', 'await_store', 'lease_request', 'read_granted']);

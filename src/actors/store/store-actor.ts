@@ -33,7 +33,7 @@ import { type CommitsOptions, StoreCommits } from './commits.ts';
 import { CompactionSweep } from './compaction-sweep.ts';
 import { StoreDefragmentation } from './defragmentation.ts';
 import { type DeferredResponse, type ExecutedBatch, StoreEntries } from './entries.ts';
-import { LARGE_DELETION_KEYS, LargeEntry, LOW_SPACE_DELETION_KEYS } from './large-entry.ts';
+import { LARGE_DELETION_KEYS, LargeEntry, largeDeletionKeysFor } from './large-entry.ts';
 import { LeaderCommands, type LeaderProposer } from './leader-commands.ts';
 import { Lessor } from './lessor/lessor.ts';
 import { type MaintenanceOptions, StoreMaintenance } from './maintenance.ts';
@@ -379,7 +379,7 @@ export class StoreActor implements Actor<'store'> {
 	/** Applies the queued entries up to the first large one, or until they must wait for a checkpoint. */
 	#execute(): ExecutedBatch {
 		const { environment } = this.#ports;
-		const { largeDeletionKeys = environment.isSpaceLow ? LOW_SPACE_DELETION_KEYS : LARGE_DELETION_KEYS } = this.#options;
+		const { largeDeletionKeys = largeDeletionKeysFor(environment.freeBytes) } = this.#options;
 		const responses = this.#commits.newResponses();
 		const began = this.#meter.now();
 		const limits = { largeDeletionKeys, mustWait: () => environment.mustWait };
@@ -393,7 +393,8 @@ export class StoreActor implements Actor<'store'> {
 	/** On a nearly full disk, the entry waits for the WAL, because it was admitted on the assumption that it can use all free pages. */
 	#maybeBeginLarge(): void {
 		const isShort = (this.#options.maintenance.quota.freeBytes() ?? SHORT_BELOW_BYTES) < SHORT_BELOW_BYTES;
-		if ((isShort || this.#ports.environment.isSpaceLow) && !this.#checkpoints.releaseFreePages(this.#applied)) {
+		const isNearlyFull = largeDeletionKeysFor(this.#ports.environment.freeBytes) < LARGE_DELETION_KEYS;
+		if ((isShort || isNearlyFull) && !this.#checkpoints.releaseFreePages(this.#applied)) {
 			return;
 		}
 		this.#isBeforeLarge = false;

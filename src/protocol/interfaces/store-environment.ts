@@ -31,8 +31,8 @@ export interface StoreEnvironment {
 	readonly checkpointed: AppliedPoint;
 	/** True if more has been written since the last checkpoint began than the disk's speed or free space allows. No entries may be applied meanwhile. */
 	readonly mustWait: boolean;
-	/** True if the free disk space is below the safety margin. */
-	readonly isSpaceLow: boolean;
+	/** The free disk space, without any margin. Infinity if it is unknown. */
+	readonly freeBytes: number;
 	/** Like `mustWait`, but for background work such as compaction. The threshold is a quarter as large. */
 	readonly sweepMustWait: boolean;
 	/** True while the disk takes longer to write the committed pages than the store took to dirty them. */

@@ -127,8 +127,8 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		return this.#current.mustWait;
 	}
 
-	get isSpaceLow(): boolean {
-		return this.#current.isSpaceLow;
+	get freeBytes(): number {
+		return this.#current.freeBytes;
 	}
 
 	get sweepMustWait(): boolean {

@@ -200,8 +200,8 @@ export class StoreGeneration {
 		return isBehind || this.#space.isSpent(dirtied + this.engine.deferredBytes);
 	}
 
-	get isSpaceLow(): boolean {
-		return this.#space.isLow;
+	get freeBytes(): number {
+		return this.#space.freeBytes;
 	}
 
 	get sweepMustWait(): boolean {

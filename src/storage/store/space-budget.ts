@@ -34,6 +34,7 @@ export class SpaceBudget {
 	#intervalBytesMax = 0;
 	#isHeldByReader = false;
 	#isLow = false;
+	#freeBytes = Number.POSITIVE_INFINITY;
 
 	constructor(ports: SpaceBudgetPorts) {
 		this.#ports = ports;
@@ -49,6 +50,12 @@ export class SpaceBudget {
 	get isLow(): boolean {
 		this.#maybeMeasure();
 		return this.#isLow;
+	}
+
+	/** Infinity if it is unknown. */
+	get freeBytes(): number {
+		this.#maybeMeasure();
+		return this.#freeBytes;
 	}
 
 	/** Must be called when a checkpoint begins, so that no interval uses the limit of an earlier one. */
@@ -80,6 +87,7 @@ export class SpaceBudget {
 			const bytes = space === null ? Number.POSITIVE_INFINITY : this.#availableBytes(space);
 			this.#measuredAt = now;
 			this.#intervalBytesMax = FREE_SPACE_SHARE * bytes;
+			this.#freeBytes = space === null ? Number.POSITIVE_INFINITY : freeBytesOf(space);
 			this.#isLow = space !== null && headroomBytesOf(space) < 0;
 			this.#isHeldByReader = bytes < RESERVED_BYTES && this.#ports.hasOldReader();
 		}

@@ -140,7 +140,7 @@ test('store: large entry: a series of them does not keep a lease from expiring',
 
 test('store: large entry: on a nearly full disk, a deletion of a few hundred keys waits for the WAL, and then for a checkpoint', () => {
 	const store = StoreHarness.bootstrapped();
-	store.environment.isSpaceLow = true;
+	store.environment.freeBytes = 2 ** 20;
 	store.walEnd = 1;
 	store.apply(Array.from({ length: LOW_SPACE_DELETION_KEYS }, (_, i) => put(`k${i}`)));
 	const { first } = store.apply([DELETIONS['a range deletion']]);
@@ -154,4 +154,14 @@ test('store: large entry: on a nearly full disk, a deletion of a few hundred key
 	assert.deepEqual(run(), { applied: first - 1, checkpointed: 0 });
 	store.actor.receive({ kind: 'wal_synced', upTo: first as Index });
 	assert.deepEqual(run(), { applied: first, checkpointed: first - 1 });
+});
+
+test('store: large entry: a deletion of a few hundred keys needs no checkpoint while it certainly fits', () => {
+	const store = StoreHarness.bootstrapped();
+	store.environment.freeBytes = 200 * 2 ** 20;
+	store.walEnd = 1;
+	store.apply(Array.from({ length: 300 }, (_, i) => put(`k${i}`)));
+	const { first } = store.apply([DELETIONS['a range deletion']]);
+	store.actor.endIteration();
+	assert.equal(store.posted.flatMap(({ message }) => (message.kind === 'applied' ? message.upTo : [])).at(-1), first);
 });

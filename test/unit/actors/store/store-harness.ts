@@ -36,7 +36,7 @@ export class TestEnvironment implements StoreEnvironment {
 	engine: Engine;
 	checkpointed: AppliedPoint = { index: 0 as Index, term: 0 as Term };
 	mustWait = false;
-	isSpaceLow = false;
+	freeBytes = Number.POSITIVE_INFINITY;
 	sweepMustWait = false;
 	isWriteBackBehind = false;
 	used = 0;
