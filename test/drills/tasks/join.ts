@@ -14,7 +14,7 @@ export async function joinWith(drill: Drill, command: string, server: Server): P
 	const to = site.members.filter((member) => member !== server && member.service.isEnabled);
 	const startPrinted = async (output: string): Promise<void> => {
 		const printed = /^ {2}(quorate --join .*)\n/m.exec(output)?.[1];
-		if (printed !== undefined && printed !== server.joinCommand) {
+		if (printed !== undefined && printed !== server.joinCommand && !hasJoinedAs(server, output)) {
 			await service.stop();
 			await moveAside(drill, server);
 			server.joinCommand = printed;
@@ -50,6 +50,12 @@ export async function joinWith(drill: Drill, command: string, server: Server): P
 		service.explainedCodes.delete(code);
 	}
 	site.members = [...new Set([...site.members, server])];
+}
+
+/** A repeated command prints a new token for a learner that has just used the earlier one. The operator does not discard that member's data. */
+function hasJoinedAs({ service }: Server, output: string): boolean {
+	const id = /^Member +(\w+) was added/m.exec(output)?.[1];
+	return id !== undefined && service.isRunning && service.log.includes(`"local-member-id":"${id}"`);
 }
 
 /** Fills a server into a command that is printed for m4. */
