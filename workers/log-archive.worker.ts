@@ -12,6 +12,7 @@ import type { ArchiveTask } from '../src/services/backups/pitr/task.ts';
 const POLL_MILLISECONDS = 100;
 
 export default async function run(task: ArchiveTask): Promise<void> {
+	(await import('../src/runtime/threads/thread-name.ts')).nameThread('log-archive');
 	const { LogArchive } = await import('../src/services/backups/pitr/log-archive.ts');
 	const { createTarget } = await import('../src/services/backups/targets/open.ts');
 	const { openJsonLogger } = await import('../src/runtime/logging/json-logger.ts');

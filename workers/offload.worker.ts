@@ -2,6 +2,7 @@
 import type { MainRoutes } from '../src/protocol/routes.ts';
 
 export default async function run(job: MainRoutes['offload']['request']): Promise<MainRoutes['offload']['reply']> {
+	(await import('../src/runtime/threads/thread-name.ts')).nameThread('offload');
 	if (job.kind === 'export_snapshot') {
 		const { exportStore } = await import('../src/storage/etcd/export-job.ts');
 		const digest = exportStore(job);

@@ -19,7 +19,7 @@ export interface Facts {
 
 /** The load since the last call to `takeLoad`. The field names appear in log lines. In them, "turn" means an iteration. */
 export interface Load {
-	/** The fraction of time spent in iterations, from 0 to 1. */
+	/** The utilization of the thread, from 0 to 1. */
 	readonly saturation: number;
 	readonly turns: number;
 	readonly messages: number;

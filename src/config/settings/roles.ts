@@ -11,3 +11,17 @@ export interface Address {
 export function addressKey(address: Address): string {
 	return `${address.role}/${address.workerId}`;
 }
+
+/** The name of an actor in messages and in the list of threads. Only API and watch workers are numbered, as in `raft` and `api/0`. */
+export function actorName(address: Address): string {
+	return address.role === 'api' || address.role === 'watch' ? addressKey(address) : address.role;
+}
+
+/** The name of the thread that runs these actors: an actor's name, `actors` for a thread with every role, or its roles, as in `raft+log+peer`. */
+export function threadName(actors: readonly Address[]): string {
+	const roles = [...new Set(actors.map(({ role }) => role))];
+	if (actors.length === 1) {
+		return actors.map(actorName).join();
+	}
+	return roles.length === ROLES.length ? 'actors' : roles.join('+');
+}

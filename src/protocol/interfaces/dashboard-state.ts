@@ -114,6 +114,41 @@ export interface OverloadState {
 	readonly refuses: number;
 }
 
+/** The load of one actor thread. The figures are fractions of the elapsed time, from 0 to 1. */
+export interface ThreadState {
+	/** The thread's name in `top -H`, such as `raft`, `api/0` or `actors`. */
+	readonly name: string;
+	/** `name` is the label in the metrics, such as `raft/0`. The actors' figures add up to the thread's. */
+	readonly actors: readonly { readonly name: string; readonly busy: number }[];
+	/** The time in which the thread had work. What exceeds `working` and `waitingForCpu` is time that it was blocked, usually on the disk. */
+	readonly busy: number;
+	/** The time on a CPU. Null if the member's system does not report it. */
+	readonly working: number | null;
+	/** Null if the member's system does not report it. */
+	readonly waitingForCpu: number | null;
+}
+
+/** A saturated actor that limits a member's throughput, with the member's own advice. */
+export interface Bottleneck {
+	/** The names of the saturated threads. There are several if they run workers of the same role. */
+	readonly threads: readonly string[];
+	/** The role that uses most of their time. */
+	readonly role: string;
+	/** The lines for the configuration file that raise the throughput, such as `api-workers: 4`. Empty if no setting helps. */
+	readonly settings: readonly string[];
+	/** As in Alert. `remedy` includes the settings. */
+	readonly cause: string;
+	readonly remedy: string;
+}
+
+/** The load of a member's actor threads in the last few seconds. */
+export interface LoadState {
+	/** The length of the measurement. It is short just after a dashboard has opened. */
+	readonly seconds: number;
+	readonly threads: readonly ThreadState[];
+	readonly bottleneck: Bottleneck | null;
+}
+
 /** A member's replication progress. Only the leader reports it. */
 export interface ProgressState {
 	readonly id: string;
@@ -203,6 +238,8 @@ export interface MemberState {
 	readonly isShortOfCpu?: boolean;
 	/** True if the container's CPU limit stopped the member while it built this report. */
 	readonly isCpuThrottled?: boolean;
+	/** Null in the first report. Releases before 0.9.0 omit it. */
+	readonly load?: LoadState | null;
 	/** How to get the patched LMDB addon, or null if the member runs it. Releases before 0.4.0 omit it. */
 	readonly addonRemedy?: string | null;
 	readonly alarms: readonly { readonly kind: 'NOSPACE' | 'CORRUPT'; readonly member: string }[];

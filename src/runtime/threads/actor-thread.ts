@@ -8,7 +8,7 @@ import { EXIT_CODES } from '../../base/exit-codes.ts';
 import type { Metric } from '../../base/metric.ts';
 import { isShown, type MetricsScope } from '../../base/shown-metrics.ts';
 import type { Config } from '../../config/config.ts';
-import { type Address, addressKey } from '../../config/settings/roles.ts';
+import { type Address, addressKey, threadName } from '../../config/settings/roles.ts';
 import type { ControlReply, ControlRequest, Facts, Failure, NumberedRequest } from '../../protocol/control-messages.ts';
 import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { OffloadJob, OffloadResult } from '../../protocol/offload-jobs.ts';
@@ -19,6 +19,7 @@ import { collectRegularly } from '../garbage.ts';
 import { killProcess } from '../kill-process.ts';
 import type { Self, ThreadTask } from './control.ts';
 import { type AnyActor, Host } from './host.ts';
+import { nameThread } from './thread-name.ts';
 
 /** The argument of an actor's entry point. */
 export interface ActorContext<R extends Role> {
@@ -79,6 +80,7 @@ const METRICS_PAUSE_MILLISECONDS = 5;
 const KILL_AFTER_MILLISECONDS = 1_000;
 
 export function runActorThread(task: ThreadTask, openers: ActorOpeners, log: ThreadLog): Promise<void> {
+	nameThread(threadName(task.actors));
 	useNativeChecksums();
 	collectRegularly();
 	return new Promise<void>((resolve) => {
@@ -181,7 +183,7 @@ class ActorThread {
 			self: this.#task.self,
 			workerId: address.workerId,
 			facts,
-			outbox: this.#host.outbox(new Map(channels.map((channel) => [addressKey(channel.remote), channel]))),
+			outbox: this.#host.outbox(address, new Map(channels.map((channel) => [addressKey(channel.remote), channel]))),
 			executor: this.#host.executorOf(address),
 			runNow: (work) => this.#host.runNow(address, work),
 			announceServing: () => {

@@ -13,7 +13,7 @@ import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { AnyMessage, Role } from '../../protocol/routes.ts';
 import type { Channel } from './channel.ts';
 import { InboundRings } from './inbound-rings.ts';
-import { ActorMeter, LoadMeter } from './load-meter.ts';
+import { type ActorMeter, LoadMeter } from './load-meter.ts';
 import { type Outbound, OutboundRings, openOutbound } from './outbound-rings.ts';
 import { TickTimer } from './tick-timer.ts';
 
@@ -100,7 +100,7 @@ export class Host implements Executor {
 		this.#mailboxes.push({
 			key,
 			address,
-			meter: new ActorMeter(),
+			meter: this.meter.addActor(address),
 			tick,
 			actor: null,
 			afterIteration: null,
@@ -119,7 +119,8 @@ export class Host implements Executor {
 	}
 
 	/** Creates an actor's outbox, which posts to a mailbox on this thread, or to the channel of a remote actor. */
-	outbox(channels: ReadonlyMap<string, Channel>): Outbox<Role> {
+	outbox(sender: Address, channels: ReadonlyMap<string, Channel>): Outbox<Role> {
+		const { sent } = this.#mailbox(sender).meter;
 		const routes = new Map<Role, (Outbound | Mailbox)[]>();
 		const findRoute = (role: Role, workerId: number): Outbound | Mailbox => {
 			const channel = channels.get(addressKey({ role, workerId }));
@@ -129,6 +130,7 @@ export class Host implements Executor {
 		};
 		const post = (to: Role, message: AnyMessage, workerId = 0): void => {
 			const route = routes.get(to)?.[workerId] ?? findRoute(to, workerId);
+			sent[to] += 1;
 			if ('ring' in route) {
 				this.#outbound.post(route, message);
 			} else {
@@ -200,6 +202,7 @@ export class Host implements Executor {
 			run: (work) => {
 				this.#tasks.push(() => {
 					mailbox.isDirty = true;
+					this.meter.charge(mailbox.meter);
 					work();
 				});
 				this.#schedule();
@@ -215,8 +218,7 @@ export class Host implements Executor {
 	}
 
 	metrics(): readonly Metric[] {
-		const meters = this.#mailboxes.map(({ address, meter }) => [address, meter] as const);
-		return this.meter.metrics(meters, this.#local.length + this.#tasks.length);
+		return this.meter.metrics(this.#local.length + this.#tasks.length);
 	}
 
 	stop(): void {

@@ -1,31 +1,58 @@
 /**
- * Measures the load of one thread and its actors: busy time, messages and actor loop iterations. To keep the overhead low, the clock is read only
- * when a different actor starts running, not for each message.
+ * Measures the load of one thread and its actors: busy time, messages and actor loop iterations.
+ *
+ * The thread's busy time comes from the event loop and the kernel, so it includes the work outside the actor loop: socket callbacks, TLS, the time
+ * slices of lists, and garbage collection. An actor's time in the actor loop is measured. To keep the overhead low, the clock is read only when a
+ * different actor starts running, not for each message. The remainder is charged to the actors that own sockets.
  */
 
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { exponentialBounds, Histogram } from '../../base/histogram.ts';
 import { counter, gauge, histogram, type Labels, type Metric } from '../../base/metric.ts';
-import type { Address } from '../../config/settings/roles.ts';
+import { type Address, addressKey, type Role } from '../../config/settings/roles.ts';
 import type { Load } from '../../protocol/control-messages.ts';
+import { readThreadTimes, type ThreadTimes } from './thread-times.ts';
 
 export class ActorMeter {
+	readonly address: Address;
+	/** Messages received. */
 	messages = 0;
+	/** Messages posted, by the role of the recipient. */
+	readonly sent: Record<Role, number> = { raft: 0, log: 0, store: 0, peer: 0, watch: 0, api: 0 };
 	milliseconds = 0;
+
+	constructor(address: Address) {
+		this.address = address;
+	}
 }
 
-const NO_LOAD = { busy: 0, turns: 0, messages: 0, messagesPerTurnMax: 0, turnMillisecondsMax: 0 };
+const NO_LOAD = { turns: 0, messages: 0, messagesPerTurnMax: 0, turnMillisecondsMax: 0 };
 
 export class LoadMeter {
 	readonly #iterationSeconds = new Histogram(exponentialBounds(0.00002, 2, 20));
 	readonly #batchMessages = new Histogram(exponentialBounds(1, 2, 14));
+	readonly #readTimes: () => ThreadTimes;
+	readonly #actors: ActorMeter[] = [];
+	/** The thread's times and its busy time, as of the last call to `#updateBusyTime`. */
+	#times: ThreadTimes;
 	#busy = 0;
 	#iterations = 0;
 	#cut = 0;
 	/** The meter of the running actor, and the time at which that actor started running. */
 	#current: ActorMeter | null = null;
 	#since = 0;
-	#load = { ...NO_LOAD, since: performance.now() };
+	#load = { ...NO_LOAD, since: performance.now(), busyBefore: 0 };
+
+	constructor(readTimes: () => ThreadTimes = readThreadTimes) {
+		this.#readTimes = readTimes;
+		this.#times = readTimes();
+	}
+
+	addActor(address: Address): ActorMeter {
+		const meter = new ActorMeter(address);
+		this.#actors.push(meter);
+		return meter;
+	}
 
 	/** Charges subsequent time to `meter`, or to no actor if it is null. Returns the previous meter. */
 	charge(meter: ActorMeter | null): ActorMeter | null {
@@ -44,12 +71,10 @@ export class LoadMeter {
 	/** Records an iteration. `isCut` is true if the iteration reached its message or time limit before all queued work was done. */
 	recordIteration(milliseconds: number, messages: number, isCut: boolean): void {
 		this.#iterations += 1;
-		this.#busy += milliseconds;
 		this.#cut += isCut ? 1 : 0;
 		this.#iterationSeconds.observe(milliseconds / MILLISECONDS_PER_SECOND);
 		this.#batchMessages.observe(messages);
 		const load = this.#load;
-		load.busy += milliseconds;
 		load.turns += 1;
 		load.messages += messages;
 		load.messagesPerTurnMax = Math.max(load.messagesPerTurnMax, messages);
@@ -58,34 +83,32 @@ export class LoadMeter {
 
 	/** Returns the load and resets it. */
 	takeLoad(): Load {
-		const { since, busy, ...load } = this.#load;
+		this.#updateBusyTime();
+		const { since, busyBefore, ...load } = this.#load;
 		const now = performance.now();
-		this.#load = { ...NO_LOAD, since: now };
-		return { saturation: busy / Math.max(now - since, 0.001), ...load };
+		this.#load = { ...NO_LOAD, since: now, busyBefore: this.#busy };
+		return { saturation: (this.#busy - busyBefore) / Math.max(now - since, 0.001), ...load };
 	}
 
 	/** `waiting` counts the messages queued on this thread. Messages still in a channel from another thread are not counted. */
-	metrics(actors: readonly (readonly [Address, ActorMeter])[], waiting: number): readonly Metric[] {
-		const thread = actors.map(([{ role, workerId }]) => `${role}/${workerId}`).join('+');
+	metrics(waiting: number): readonly Metric[] {
+		this.#updateBusyTime();
+		const thread = this.#actors.map(({ address }) => addressKey(address)).join('+');
 		const labels = { thread };
 		const ofThread = (value: number) => [{ labels, value }];
-		const each = (read: (meter: ActorMeter) => number) =>
-			actors.map(([address, meter]) => ({ labels: actorLabels(address, thread), value: read(meter) }));
+		const secondsOfThread = (milliseconds: number | null) => (milliseconds === null ? [] : ofThread(milliseconds / MILLISECONDS_PER_SECOND));
 		return [
-			counter(
-				'quorate_actor_busy_seconds_total',
-				'Time an actor spent working. The rate of this counter is the utilization of the actor.',
-				each(({ milliseconds }) => milliseconds / MILLISECONDS_PER_SECOND),
-			),
-			counter(
-				'quorate_actor_messages_total',
-				'Messages an actor received.',
-				each(({ messages }) => messages),
-			),
+			...actorMetrics(this.#actors, thread),
 			counter(
 				'quorate_thread_busy_seconds_total',
-				'Time a thread spent running its actors. The rate of this counter is the utilization of the thread.',
-				ofThread(this.#busy / MILLISECONDS_PER_SECOND),
+				'Time a thread had work: it ran, waited for a CPU, or was blocked on the disk. The rate of this counter is the utilization of the thread.',
+				secondsOfThread(this.#busy),
+			),
+			counter('quorate_thread_cpu_seconds_total', 'Time a thread ran on a CPU.', secondsOfThread(this.#times.cpuMs)),
+			counter(
+				'quorate_thread_cpu_wait_seconds_total',
+				'Time a thread had work, but waited for a CPU. Only on Linux.',
+				secondsOfThread(this.#times.cpuWaitMs),
 			),
 			counter('quorate_thread_turns_total', 'Actor loop iterations, per thread.', ofThread(this.#iterations)),
 			counter(
@@ -98,8 +121,47 @@ export class LoadMeter {
 			histogram('quorate_thread_batch_messages', 'Messages handled per actor loop iteration.', [[labels, this.#batchMessages]]),
 		];
 	}
+
+	/**
+	 * The event loop misses the wait for a CPU after each wake-up, and the kernel's statistics miss blocking I/O. Both are therefore lower bounds of the
+	 * busy time, and the higher one counts.
+	 */
+	#updateBusyTime(): void {
+		const [before, now] = [this.#times, this.#readTimes()];
+		const runnable = (now.cpuMs ?? 0) - (before.cpuMs ?? 0) + (now.cpuWaitMs ?? 0) - (before.cpuWaitMs ?? 0);
+		this.#busy += Math.max(0, now.activeMs - before.activeMs, runnable);
+		this.#times = now;
+		const remainder = this.#busy - this.#actors.reduce((sum, { milliseconds }) => sum + milliseconds, 0);
+		const owners = socketOwners(this.#actors);
+		for (const owner of owners) {
+			owner.milliseconds += Math.max(0, remainder) / owners.length;
+		}
+	}
 }
 
-function actorLabels({ role, workerId }: Address, thread: string): Labels {
-	return { actor: `${role}/${workerId}`, role, thread };
+/** On a thread that has neither API workers nor the peer actor, the remainder is mostly garbage collection, which all actors share. */
+function socketOwners(actors: readonly ActorMeter[]): readonly ActorMeter[] {
+	const withRole = (role: Role): readonly ActorMeter[] => actors.filter(({ address }) => address.role === role);
+	return [withRole('api'), withRole('peer')].find(({ length }) => length > 0) ?? actors;
+}
+
+function actorMetrics(actors: readonly ActorMeter[], thread: string): readonly Metric[] {
+	const labelsOf = (address: Address): Labels => ({ actor: addressKey(address), role: address.role, thread });
+	const each = (read: (meter: ActorMeter) => number) => actors.map((meter) => ({ labels: labelsOf(meter.address), value: read(meter) }));
+	const sent = actors.flatMap(({ address, sent: counts }) =>
+		Object.entries(counts).flatMap(([to, value]) => (value === 0 ? [] : [{ labels: { actor: addressKey(address), to }, value }])),
+	);
+	return [
+		counter(
+			'quorate_actor_busy_seconds_total',
+			"An actor's part of its thread's busy time. On a shared thread, all time in sockets counts for the API workers, or else for the peer actor.",
+			each(({ milliseconds }) => milliseconds / MILLISECONDS_PER_SECOND),
+		),
+		counter(
+			'quorate_actor_messages_total',
+			'Messages an actor received.',
+			each(({ messages }) => messages),
+		),
+		counter('quorate_actor_sent_messages_total', 'Messages an actor posted, by the role of the recipient.', sent),
+	];
 }

@@ -25,7 +25,7 @@ test('host: local: messages between two actors on one thread arrive in the same 
 	const received: string[] = [];
 	host.reserve(RAFT);
 	host.reserve(LOG);
-	const outbox = host.outbox(new Map());
+	const outbox = host.outbox(LOG, new Map());
 	const logActor = recorder([]);
 	logActor.start = () => {
 		outbox.post('raft' as never, persisted(1) as never);
@@ -44,7 +44,7 @@ test('host: frames: all messages for one target in an iteration are sent as one 
 	const { host } = openHost(t);
 	const remote = openRemote(t);
 	host.reserve(LOG);
-	const outbox = host.outbox(new Map([['raft/0', remote.channel]]));
+	const outbox = host.outbox(LOG, new Map([['raft/0', remote.channel]]));
 	host.run(() => {
 		for (const batch of [1, 2, 3]) {
 			outbox.post('raft' as Role as never, persisted(batch) as never);
@@ -57,7 +57,6 @@ test('host: frames: all messages for one target in an iteration are sent as one 
 test('host: urgent: an urgent actor runs right after the sender, before the next actor', async (t) => {
 	const { host } = openHost(t);
 	const events: string[] = [];
-	const outbox = host.outbox(new Map());
 	const actorNamed = (name: string, onEnd = () => {}) => ({
 		...recorder([]),
 		receive: () => events.push(`${name} receives`),
@@ -70,6 +69,7 @@ test('host: urgent: an urgent actor runs right after the sender, before the next
 	for (const address of [RAFT, LOG, PEER]) {
 		host.reserve(address);
 	}
+	const outbox = host.outbox(RAFT, new Map());
 	host.attach(
 		RAFT,
 		actorNamed('raft', () => post()),
@@ -137,7 +137,7 @@ test('host: failure: an error in an actor is reported once, and stops the loop',
 	const events: string[] = [];
 	host.reserve(RAFT);
 	host.reserve(LOG);
-	const outbox = host.outbox(new Map());
+	const outbox = host.outbox(LOG, new Map());
 	host.attach(
 		RAFT,
 		recorder(events, () => {
@@ -285,7 +285,7 @@ test('host: iteration: a message posted after the end of an iteration is sent by
 	const { host } = openHost(t);
 	const remote = openRemote(t);
 	host.reserve(LOG);
-	const outbox = host.outbox(new Map([['raft/0', remote.channel]]));
+	const outbox = host.outbox(LOG, new Map([['raft/0', remote.channel]]));
 	let left = 1;
 	const afterIteration = (): void => {
 		if (left-- === 1) {

@@ -1,0 +1,35 @@
+/** Reads how the calling thread has spent its time since it started. All reads are synchronous, because they must run on that thread. */
+import { readText } from '../process-limits.ts';
+
+export interface ThreadTimes {
+	/** The time outside the event loop's wait for events. It includes socket callbacks, TLS, garbage collection and blocking disk I/O. */
+	readonly activeMs: number;
+	/** The time on a CPU, or null if this version of Node does not report it. */
+	readonly cpuMs: number | null;
+	/** The time for which the thread was runnable without a CPU, or null if the system does not report it. */
+	readonly cpuWaitMs: number | null;
+}
+
+export interface SchedulerStatistics {
+	readonly waitedMs: number;
+	/** How often the thread got a CPU. */
+	readonly timeSlices: number;
+}
+
+const NANOSECONDS_PER_MILLISECOND = 1_000_000;
+const MICROSECONDS_PER_MILLISECOND = 1_000;
+
+export function readThreadTimes(): ThreadTimes {
+	const usage = process.threadCpuUsage?.();
+	return {
+		activeMs: performance.eventLoopUtilization().active,
+		cpuMs: usage === undefined ? null : (usage.user + usage.system) / MICROSECONDS_PER_MILLISECOND,
+		cpuWaitMs: readSchedulerStatistics()?.waitedMs ?? null,
+	};
+}
+
+/** Linux describes the file in Documentation/scheduler/sched-stats.rst. Returns null if the kernel keeps no statistics. */
+export function readSchedulerStatistics(text: string = readText('/proc/thread-self/schedstat')): SchedulerStatistics | null {
+	const [, waitedNanoseconds = 0, timeSlices = 0] = text.split(' ').map(Number);
+	return timeSlices > 0 ? { waitedMs: waitedNanoseconds / NANOSECONDS_PER_MILLISECOND, timeSlices } : null;
+}
