@@ -19,8 +19,9 @@ function cleanUp(): void {
 
 process.once('exit', cleanUp);
 // The runner ends a file that times out with SIGTERM, which does not run exit handlers by default.
+// The handlers stay installed, because npm forwards a Ctrl-C, and that second signal would interrupt the exit handlers.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-	process.once(signal, () => process.exit(1));
+	process.on(signal, () => process.exit(1));
 }
 
 export function trackChild(child: ChildProcess): void {
