@@ -19,7 +19,7 @@ import { benchSweep } from './sweep/sweep.ts';
 
 const COMMANDS = [
 	{ name: 'suite', run: benchSuite, about: 'regressions against the last release' },
-	{ name: 'conditions', run: benchConditions, about: 'real packet loss, thin links, partitions, and slow and fast disks' },
+	{ name: 'conditions', run: benchConditions, about: 'real packet loss, thin links, partitions, slow and fast disks, and more cores (emulated)' },
 	{ name: 'load', run: benchLoad, about: 'single loads: the Kubernetes mix, puts and gets' },
 	{ name: 'scale', run: benchScale, about: 'stores of 8 and 30 GB of Kubernetes objects' },
 	{ name: 'disk', run: benchDisk, about: 'the Kubernetes mix on disks with an IOPS limit' },

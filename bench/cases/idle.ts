@@ -16,7 +16,7 @@ interface Round {
 	readonly caches: string;
 }
 
-const SYSTEMS = ['single', 'own --api-lanes 1', 'own --api-lanes 8'];
+const SYSTEMS = ['single', 'own --api-workers 1', 'own --api-workers 8'];
 /** A member has saved its code cache after this time. */
 const WARM_UP_SECONDS = 5;
 const OPTIONS = {

@@ -14,7 +14,7 @@ const USAGE = `load LOAD... [options]     uses the existing dist/; the loads run
 const repeated = (argument: string, about: string): Option<readonly string[]> => ({ argument, about, read: (given) => given });
 const OPTIONS = {
 	positionals: repeated('LOAD', ''),
-	system: repeated('SYSTEM', "etcd or PLACEMENT[@CHECKOUT], then flags: 'own --api-lanes 4'; repeat it for ratios to the first (own)"),
+	system: repeated('SYSTEM', "etcd or PLACEMENT[@CHECKOUT], then flags: 'own --api-workers 4'; repeat it for ratios to the first (own)"),
 	members: integer(1, 1, 'cluster size'),
 	connections: integer(CONNECTIONS, 1, 'connections that the clients share'),
 	tls: TLS,

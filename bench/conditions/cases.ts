@@ -1,10 +1,12 @@
 /** The cases of `bench -- conditions`. A case has one cluster for each system, on which its steps run in order. */
 import type { Shape } from '../../test/support/network/packet-network.ts';
+import { requireCpuLimits } from '../../test/support/processes/cpu-limits.ts';
 import { CASES as DISK_CASES } from '../disk/cases.ts';
 import { Subject } from '../disk/subject.ts';
 import type { SessionOptions } from '../harness/session.ts';
 import { cachedAndEvicted } from './evicted-wal.ts';
 import { catchUp, failOver, healPartition, NEARBY, SHORT_LOG } from './faults.ts';
+import { onSlowCores, SLOW_LOADS, warmEveryWorker } from './slow-cores.ts';
 import {
 	busyThrottled,
 	compacted,
@@ -20,11 +22,18 @@ import {
 } from './steps.ts';
 
 /** `old` is the last release. In a `mixed` cluster, this build leads two followers of the last release. */
-export const SYSTEMS = ['etcd', 'own', 'old-own', 'mixed-own', 'single', 'old-single', 'mixed-single'] as const;
+const BUILDS = ['own', 'old-own', 'mixed-own', 'single', 'old-single', 'mixed-single'] as const;
+/** `own` with that many API workers. */
+const WORKER_COUNTS = ['own/1', 'own/2', 'own/4', 'own/8'] as const;
+export const SYSTEMS = ['etcd', ...BUILDS, ...WORKER_COUNTS] as const;
 export type System = (typeof SYSTEMS)[number];
 
 export interface Case extends Pick<SessionOptions, 'members' | 'hasTls' | 'hasPackets' | 'volume'> {
 	readonly systems: readonly System[];
+	/** The systems whose figures are published. The ratios are to the first. Default: COMPARED. */
+	readonly compared?: readonly [System, ...System[]];
+	/** Throws if this machine cannot run the case. */
+	readonly checkMachine?: () => void;
 	readonly flags?: readonly string[];
 	/** If true, the case mostly waits, so its systems are measured at the same time. */
 	readonly isConcurrent?: boolean;
@@ -32,8 +41,8 @@ export interface Case extends Pick<SessionOptions, 'members' | 'hasTls' | 'hasPa
 	readonly steps: Readonly<Record<string, Step>>;
 }
 
-/** The systems whose figures are published. */
 export const COMPARED = ['etcd', 'own', 'single'] as const;
+const THREAD_COUNTS = ['single', ...WORKER_COUNTS] as const;
 const RELEASES = ['own', 'old-own', 'single', 'old-single'] as const;
 const NETWORK = { members: 3, hasPackets: true };
 const DISTANT: Shape = { roundTrip: 20 };
@@ -55,7 +64,7 @@ export const CASES = {
 	},
 	'no-loss': {
 		...NETWORK,
-		systems: SYSTEMS.filter((system) => system !== 'etcd'),
+		systems: BUILDS,
 		prepare: warmKeys(4),
 		steps: {
 			'2ms': onLinks(NEARBY, requests('all', { mode: 'put-or-get', rate: 200 }, 3)),
@@ -118,6 +127,13 @@ export const CASES = {
 		steps: { mix: compacted(load('mix@500/s', 10)), restart: restarted(load('mix@300/s', 10, 0)) },
 	},
 	values: { systems: COMPARED, steps: { get: load('get@100', 3, 1.5), 'large-put': compacted(load('large-put@4', 3)) } },
+	cores: {
+		systems: THREAD_COUNTS,
+		compared: THREAD_COUNTS,
+		checkMachine: requireCpuLimits,
+		prepare: warmEveryWorker,
+		steps: { puts: compacted(onSlowCores(SLOW_LOADS.puts)), gets: onSlowCores(SLOW_LOADS.gets), mix: compacted(onSlowCores(SLOW_LOADS.mix)) },
+	},
 } as const satisfies Readonly<Record<string, Case>>;
 export type CaseName = keyof typeof CASES;
 

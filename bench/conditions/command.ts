@@ -1,4 +1,7 @@
-/** `npm run bench -- conditions`: compares this build with etcd and the last release on real networks and disks. Each case has its own result file. */
+/**
+ * `npm run bench -- conditions`: compares this build with etcd and the last release on real networks and disks, and emulates more
+ * cores. Each case has its own result file.
+ */
 import { copyFileSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { ETCD_VERSION } from '../../test/support/from-etcd/etcd-from-go.ts';
@@ -25,7 +28,7 @@ const OPTIONS = {
 };
 type Options = Values<typeof OPTIONS>;
 
-/** The last complete measurement of a case against etcd. */
+/** The last complete measurement of a case. */
 export function recordOf(name: CaseName): string {
 	return resultPath(`conditions/${name}`);
 }
@@ -33,16 +36,19 @@ export function recordOf(name: CaseName): string {
 export async function benchConditions(args: readonly string[]): Promise<void> {
 	const options = parseOptions('conditions [options]     needs Linux, root, gcc and ip', OPTIONS, args);
 	if (process.platform !== 'linux' || process.getuid?.() !== 0) {
-		throw new Error('this benchmark must run as root on Linux, because it creates network namespaces and loop devices');
+		throw new Error('this benchmark must run as root on Linux, because it creates network namespaces, loop devices and cgroups');
 	}
 	const names = options.cases.filter((name) => stepsOf(CASES[name], options).length > 0);
 	if (names.length === 0) {
 		throw new Error(`--steps must name a step of ${options.cases.join(', ')}, got ${options.steps}`);
 	}
+	for (const each of names.map((name): Case => CASES[name])) {
+		each.checkMachine?.();
+	}
 	for (const [i, name] of names.entries()) {
 		const report = setUp(`conditions-${name}`, { ...options, noBuild: options.noBuild || i > 0 });
 		report.save({ etcd: ETCD_VERSION });
-		console.log(`${name} took ${Math.round(await secondsOf(() => runCase(name, options, report)))} s`);
+		report.progress.print(`${name} took ${Math.round(await secondsOf(() => runCase(name, options, report)))} s`);
 		report.finish();
 		if (isComplete(CASES[name], options, report)) {
 			mkdirSync(dirname(recordOf(name)), { recursive: true });
@@ -56,9 +62,9 @@ function stepsOf(each: Case, { steps }: Options): readonly (readonly [string, St
 	return Object.entries(each.steps).filter(([name]) => steps?.includes(name) ?? true);
 }
 
-function isComplete({ steps }: Case, { scale, runs }: Options, { samples }: Report): boolean {
+function isComplete({ steps, compared = COMPARED }: Case, { scale, runs }: Options, { samples }: Report): boolean {
 	const hasAllRuns = (name: System): boolean => samples.filter(({ system }) => system === name).length === runs * Object.keys(steps).length;
-	return scale === 1 && runs >= RECORDED_RUNS_MIN && COMPARED.every(hasAllRuns);
+	return scale === 1 && runs >= RECORDED_RUNS_MIN && compared.every(hasAllRuns);
 }
 
 /** A run that fails is reported, and its cluster is replaced for the next run. */
@@ -67,7 +73,10 @@ async function runCase(name: CaseName, options: Options, report: Report): Promis
 	const systems = options.systems ?? each.systems;
 	const sessions = new Map<System, Session>();
 	const failures: string[] = [];
+	const attempts = systems.length * (1 + stepsOf(each, options).length * options.runs);
+	let done = 0;
 	const attempt = async (system: System, what: string, work: (session: Session) => Promise<unknown>): Promise<void> => {
+		report.progress.show(done / attempts, `${what} on ${system}`);
 		try {
 			let session = sessions.get(system);
 			if (session === undefined) {
@@ -79,11 +88,12 @@ async function runCase(name: CaseName, options: Options, report: Report): Promis
 			await session.settle();
 		} catch (error) {
 			failures.push(`${what} on ${system}: ${error}`);
-			console.log(`FAILED ${failures.at(-1)}`);
+			report.progress.print(`FAILED ${failures.at(-1)}`);
 			process.exitCode = 1;
 			await sessions.get(system)?.close();
 			sessions.delete(system);
 		}
+		done++;
 	};
 	for (const system of systems) {
 		await attempt(system, `the start of ${name}`, async () => {});
@@ -97,16 +107,18 @@ async function runCase(name: CaseName, options: Options, report: Report): Promis
 				await Promise.all(group.map((system) => attempt(system, `${step}, run ${run}`, record)));
 			}
 		}
-		console.log(describeStep(report, step, systems));
+		report.progress.print(describeStep(report, step, systems, each.compared?.[0]));
 		report.save({ failures });
 	}
 	await Promise.all([...sessions.values()].map((session) => session.close()));
 }
 
 async function open(each: Case, name: System, { baseline, dataRoot }: Options): Promise<Session> {
-	const [placement = '', release] = name.split('-').reverse();
+	const [build = '', workers] = name.split('/');
+	const [placement = '', release] = build.split('-').reverse();
+	const flags = [...(each.flags ?? []), ...(workers === undefined ? [] : [`--api-workers=${workers}`])];
 	const system = release === undefined ? placement : `${placement}@${baseline ?? (await releaseFolder(LAST_RELEASE))}`;
-	const member = (index: number) => ({ flags: each.flags ?? [], system: release === 'mixed' && index === 0 ? placement : system });
+	const member = (index: number) => ({ flags, system: release === 'mixed' && index === 0 ? placement : system });
 	return openSession({ ...each, name, system, dataRoot, member });
 }
 

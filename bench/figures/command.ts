@@ -5,14 +5,14 @@ import { writeFigures } from './page.ts';
 import { PUBLISHED_CASES } from './rows.ts';
 
 const OPTIONS = {
-	measure: toggle('measure every figure again first; needs root, an idle machine and about 40 minutes'),
+	measure: toggle('measure every figure again first; needs root, an idle machine and about 50 minutes'),
 	dataRoot: DATA_ROOT,
 };
 
 export async function benchFigures(args: readonly string[]): Promise<void> {
 	const { measure, dataRoot } = parseOptions('figures [options]', OPTIONS, args);
 	if (measure) {
-		await benchConditions(['--cases', PUBLISHED_CASES.join(','), '--data-root', dataRoot]);
+		await benchConditions(['--cases', [...PUBLISHED_CASES, 'cores'].join(','), '--data-root', dataRoot]);
 	}
 	if (process.exitCode !== undefined) {
 		throw new Error('the pages are unchanged, because a run failed: repeat its case with "conditions --cases NAME", and then run "figures"');

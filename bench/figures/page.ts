@@ -1,6 +1,8 @@
 /** Puts the recorded figures between the markers of the README and the performance page. tidy/figures.test.ts checks that both are current. */
 import { readFileSync, writeFileSync } from 'node:fs';
+import type { CaseName } from '../conditions/cases.ts';
 import { recordOf } from '../conditions/command.ts';
+import { coresChart, coresLines } from './cores.ts';
 import { PUBLISHED_CASES } from './rows.ts';
 import { headlineLines, latencyChart, PAGE, type RecordedCase, sectionLines, sourceLines } from './tables.ts';
 
@@ -9,7 +11,9 @@ const END = '<!-- end of figures -->';
 
 /** Returns the new content of each file that shows figures, by its path. */
 export function renderFigures(read: (path: string) => string): Readonly<Record<string, string>> {
-	const cases = PUBLISHED_CASES.map((name): RecordedCase => ({ ...JSON.parse(read(recordOf(name))), name }));
+	const readCase = (name: CaseName): RecordedCase => ({ ...JSON.parse(read(recordOf(name))), name });
+	const cases = PUBLISHED_CASES.map(readCase);
+	const cores = readCase('cores');
 	const runs = { samples: cases.flatMap(({ samples }) => samples) };
 	const withLines = (path: string, lines: readonly string[]): string => {
 		const text = read(path);
@@ -22,8 +26,9 @@ export function renderFigures(read: (path: string) => string): Readonly<Record<s
 	};
 	return {
 		'README.md': withLines('README.md', headlineLines(runs)),
-		[PAGE]: withLines(PAGE, ['', ...sourceLines(cases), ...sectionLines(runs), '']),
+		[PAGE]: withLines(PAGE, ['', ...sourceLines(cases), ...sectionLines(runs), ...coresLines(cores), '']),
 		'docs/images/latency.svg': latencyChart(runs),
+		'docs/images/cores.svg': coresChart(cores),
 	};
 }
 

@@ -70,9 +70,11 @@ export function latencyChart(runs: Runs): string {
 }
 
 function describeSource({ machine, etcd }: RecordedCase): string {
-	const { commit, isDirty, cores, cpu, memoryGiB, kernel, filesystem, node } = machine;
-	const programs = `commit ${commit}${isDirty ? ' with changes' : ''} and etcd ${etcd}`;
-	return `Measured with ${programs}, on ${cores} cores (${cpu}), ${memoryGiB} GiB of memory, Linux ${kernel}, ${filesystem} and Node ${node}`;
+	return `Measured with commit ${machine.commit}${machine.isDirty ? ' with changes' : ''} and etcd ${etcd}, ${describeHost(machine)}`;
+}
+
+export function describeHost({ cores, cpu, memoryGiB, kernel, filesystem, node }: Machine): string {
+	return `on ${cores} cores (${cpu}), ${memoryGiB} GiB of memory, Linux ${kernel}, ${filesystem} and Node ${node}`;
 }
 
 function cellsOf(runs: Runs, { step, conditions, figures }: Row): readonly (readonly string[])[] {
@@ -104,7 +106,7 @@ function verdictOf(runs: Runs, step: string, figure: Figure): (typeof VERDICTS)[
 	return max < 1 && median <= 1 / SIMILAR_FACTOR ? 'Losses' : 'Similar';
 }
 
-function medianOf(runs: Runs, step: string, figure: Figure, system: string): number {
+export function medianOf(runs: Runs, step: string, figure: Figure, system: string): number {
 	const values = valuesOf(runs, { step, system, figure });
 	if (values.length === 0) {
 		throw new Error(`the recorded runs of ${step} on ${system} have no ${figure}: measure that case again`);
@@ -112,7 +114,7 @@ function medianOf(runs: Runs, step: string, figure: Figure, system: string): num
 	return spread(values).median;
 }
 
-function table(head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] {
+export function table(head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] {
 	const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
 	return [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)];
 }

@@ -136,11 +136,19 @@ function specOf(options: MemberOptions, addresses: MemberAddresses, program: Pro
 		...program,
 		...flagsOf(addresses, { flags }, formatInitialCluster(isFounder ? founders : [...founders, options])),
 		...(tlsFiles ? tlsFlags(tlsFiles) : []),
-		...(options.flags ?? []),
-		...wordsOf(system).slice(1),
+		...[...(options.flags ?? []), ...wordsOf(system).slice(1)].map((flag) => (isOtherCheckout(system) ? withOldName(flag) : flag)),
 	];
 	const env = { ...(process.env as Record<string, string>), ...options.env };
 	return { name, command, args, env, logFile: join(directory, 'log'), isReady: (line) => line.includes('ready to serve client requests') };
+}
+
+function isOtherCheckout(system: string): boolean {
+	return /^\s*\S+@/.test(system);
+}
+
+/** Every release accepts --api-lanes and --watch-lanes, but the oldest ones have no other names for them. */
+function withOldName(flag: string): string {
+	return flag.replace(/^--(api|watch)-workers/, '--$1-lanes');
 }
 
 function wordsOf(system: string): readonly string[] {
@@ -161,7 +169,8 @@ export async function programOf(system: string): Promise<Program> {
 		return [program];
 	}
 	const [placement = '', checkout = '.'] = name.split('@');
-	return [process.execPath, '--require', THREAD_NAMES, resolve(checkout, LAUNCHER), ...(placement === 'quorate' ? [] : ['--placement', placement])];
+	const preload = isOtherCheckout(system) ? ['--require', THREAD_NAMES] : [];
+	return [process.execPath, ...preload, resolve(checkout, LAUNCHER), ...(placement === 'quorate' ? [] : ['--placement', placement])];
 }
 
 function tlsFlags({ cert, key, ca }: TlsFiles): readonly string[] {

@@ -24,7 +24,7 @@ export const SEED = integer(1, 0, 'seed for keys, values and arrival times');
 export const RANDOM_SEED = { ...integer(Math.floor(Math.random() * 2 ** 31), 0, ''), about: '(random, printed)' };
 export const TLS = toggle('mutual TLS for clients and peers');
 export const AGAINST = list('none', oneOf(['etcd', 'etcd-3.4']), "also measure etcd (the latest, built from its Go module) or etcd-3.4 (Debian's)");
-export const QUORATE_FLAGS = text('FLAGS', '', "additional flags for quorate, separated by spaces: --flags='--api-lanes 4'");
+export const QUORATE_FLAGS = text('FLAGS', '', "additional flags for quorate, separated by spaces: --flags='--api-workers 4'");
 
 /** Prints the help text and exits if --help is given. The key `positionals` receives the arguments that are not flags. */
 export function parseOptions<T extends Table>(usage: string, table: T, args: readonly string[]): Values<T> {

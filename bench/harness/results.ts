@@ -2,7 +2,7 @@
 import { keysOf } from './options.ts';
 import { FIGURES, type Figure, type Sample, showNumber } from './sample.ts';
 
-export interface Measured extends Pick<Sample, 'figures'>, Partial<Pick<Sample, 'errors'>> {
+export interface Measured extends Pick<Sample, 'figures'>, Partial<Pick<Sample, 'errors' | 'threads'>> {
 	/** Printed below the figures. */
 	readonly notes?: readonly string[];
 }

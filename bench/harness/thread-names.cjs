@@ -1,4 +1,4 @@
-/** Preloaded into a measured member: names each worker thread after its actors, so that /proc shows which of them used the CPU. */
+/** Preloaded into the members of other checkouts, because 0.8.0 and earlier releases do not name their threads after their actors. */
 const { writeFileSync } = require('node:fs');
 const { isMainThread, workerData } = require('node:worker_threads');
 

@@ -29,12 +29,14 @@ export interface Case {
 	readonly warmUp: Readonly<Record<string, number>> | null;
 	/** Additional flags for `own`. */
 	readonly ownFlags: string;
+	/** If true, the case runs only if --cases names it. */
+	readonly isOptional: boolean;
 	readonly steps: readonly Step[];
 }
 
-const DEFAULTS = { members: 1, hasTls: false, connections: CONNECTIONS, systems: SYSTEMS, ownFlags: '' };
+const DEFAULTS = { members: 1, hasTls: false, connections: CONNECTIONS, systems: SYSTEMS, ownFlags: '', isOptional: false };
 const SECURED = { ...DEFAULTS, members: 3, hasTls: true };
-const WORKERS = { ...DEFAULTS, ownFlags: '--api-lanes 8' };
+const WORKERS = { ...DEFAULTS, ownFlags: '--api-workers 8', isOptional: true };
 const FULL = { name: 'full', load: 'mix@full', warmup: 0.3, seconds: 5 };
 const THIRD: Step = { name: 'third', load: 'mix@THIRD/s', warmup: 0.3, seconds: 10, before: 'compact' };
 const PUT_100 = { name: 'put-100', load: 'put@100', warmup: 0.2, seconds: 3 };

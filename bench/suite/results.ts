@@ -1,8 +1,8 @@
 /** The format of the suite's result file, which holds every run. Pure. */
 import type { Machine } from '../harness/machine.ts';
+import type { SampleWithLoad } from '../harness/machine-load.ts';
 import type { Sample } from '../harness/sample.ts';
 import type { SystemName } from './cases.ts';
-import type { SampleWithLoad } from './machine-load.ts';
 
 export const RESULTS = 'bench/results/suite.json';
 

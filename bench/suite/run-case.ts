@@ -1,9 +1,10 @@
 /** Runs one case of the suite. In each run, it executes all steps on one system after another. */
+
+import { measureWithLoad, type SampleWithLoad } from '../harness/machine-load.ts';
 import { samplesOf } from '../harness/results.ts';
 import { openSession, type Session } from '../harness/session.ts';
 import type { Case, Step, SystemName } from './cases.ts';
 import { timeKubeApiserver } from './kube-apiserver.ts';
-import { measureWithLoad, type SampleWithLoad } from './machine-load.ts';
 import type { Recorded } from './results.ts';
 
 export interface RunOptions {

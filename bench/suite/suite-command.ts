@@ -17,8 +17,10 @@ import { runCase, systemsOf } from './run-case.ts';
 /** Caps a step's weight in the progress bar, because a step that waits for an event ends long before its time limit. */
 const STEP_SECONDS_MAX = 10;
 
+const USUAL_CASES = CASES.filter(({ isOptional }) => !isOptional).map(({ name }) => name);
+const CASE_NAMES = CASES.map(({ name }) => name);
 const OPTIONS = {
-	cases: someOf(CASES.map(({ name }) => name)),
+	cases: someOf(CASE_NAMES, USUAL_CASES.join(',')),
 	runs: integer(5, 1, 'alternating runs'),
 	baseline: text('DIR', null, 'a built checkout to compare with (the last release, built from the git history)'),
 	kubeApiserver: text('FILE', null, 'the binary whose startup is timed; without it, that step is skipped'),
@@ -33,7 +35,7 @@ export async function benchSuite(args: readonly string[]): Promise<void> {
 	const options = parseOptions('suite [options]', OPTIONS, args);
 	const { runs, seed, kubeApiserver } = options;
 	const cases = CASES.filter(({ name }) => options.cases.includes(name));
-	const isWhole = cases.length === CASES.length && options.scale === 1;
+	const isWhole = USUAL_CASES.every((name) => options.cases.includes(name)) && options.scale === 1;
 	const report = setUp('suite', options, options.out ?? (isWhole ? RESULTS : null));
 	const { progress, path } = report;
 	const samples: Recorded[] = [];

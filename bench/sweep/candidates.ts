@@ -42,7 +42,7 @@ export function candidatesFor(cores: number): readonly Candidate[] {
 
 /** Returns the candidate in the syntax of `npm run bench -- load --system`. */
 export function nameOf({ placement, apiWorkers, watchWorkers }: Candidate): string {
-	return `${placement} --api-lanes ${apiWorkers} --watch-lanes ${watchWorkers}`;
+	return `${placement} --api-workers ${apiWorkers} --watch-workers ${watchWorkers}`;
 }
 
 /** Loads with one client or a constant rate are ranked by latency (event latency, if there are watchers), and all others by throughput. */
@@ -92,5 +92,5 @@ export function rankingOf(runs: readonly SweepRun[]): readonly (readonly string[
 
 /** Returns the candidate as the content of a file for --config-file. */
 export function configOf({ placement, apiWorkers, watchWorkers }: Candidate, measured: string): string {
-	return [`# ${measured}`, `placement: "${placement}"`, `api-lanes: ${apiWorkers}`, `watch-lanes: ${watchWorkers}`, ''].join('\n');
+	return [`# ${measured}`, `placement: "${placement}"`, `api-workers: ${apiWorkers}`, `watch-workers: ${watchWorkers}`, ''].join('\n');
 }

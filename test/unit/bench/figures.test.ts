@@ -1,10 +1,10 @@
 import { deepEqual, doesNotMatch, equal, match, throws } from 'node:assert/strict';
 import { test } from 'node:test';
-import { COMPARED } from '../../../bench/conditions/cases.ts';
+import { CASES, COMPARED } from '../../../bench/conditions/cases.ts';
 import { renderFigures } from '../../../bench/figures/page.ts';
 import { SECTIONS } from '../../../bench/figures/rows.ts';
 import { PAGE } from '../../../bench/figures/tables.ts';
-import { busyPercent } from '../../../bench/suite/machine-load.ts';
+import { busyPercent } from '../../../bench/harness/machine-load.ts';
 import { HEAD } from './latency-fixture.ts';
 import { runsOf } from './suite-fixture.ts';
 
@@ -15,7 +15,10 @@ function render(runs = [], { text = TEXT, machines = {} } = {}) {
 	const defaults = SECTIONS.flatMap(({ rows }) => rows).flatMap(({ step, figures }) =>
 		COMPARED.map((system) => ({ step, system, run: 1, figures: Object.fromEntries(figures.map((figure) => [figure, 1])) })),
 	);
-	const all = [...runs, ...defaults.filter(({ step, system }) => !runs.some((run) => run.step === step && run.system === system))];
+	const emulated = Object.keys(CASES.cores.steps).flatMap((name) =>
+		CASES.cores.systems.map((system) => ({ step: `cores/${name}`, system, run: 1, figures: { throughput: 1, actorThreads: 1, machineLoad: 1 } })),
+	);
+	const all = [...runs, ...[...defaults, ...emulated].filter(({ step, system }) => !runs.some((run) => run.step === step && run.system === system))];
 	return renderFigures((path) => {
 		const name = /([\w-]+)\.json$/.exec(path)?.[1];
 		const samples = all.filter(({ step }) => step.startsWith(`${name}/`));
@@ -60,6 +63,17 @@ test('bench: figures: a case from another commit or a dirty tree is named', () =
 
 test('bench: figures: a figure that was not recorded is an error', () => {
 	throws(() => render(runsOf('values/get', 'single', 'cpu', [1])), /values\/get on single have no throughput/);
+});
+
+test('bench: figures: an emulated figure has its ratio to single', () => {
+	const page = render([{ step: 'cores/gets', system: 'own/4', run: 1, figures: { throughput: 3, machineLoad: 60 } }])[PAGE];
+	match(page, /^\| `own` \| 4 \|.*\| 3\.00: \*\*3\.00\*\* \(3\.00 to 3\.00\) \|/m);
+});
+
+test('bench: figures: an emulated figure that the machine limited is marked in the table and in the chart', () => {
+	const files = render([{ step: 'cores/gets', system: 'own/8', run: 1, figures: { throughput: 3, machineLoad: 95 } }]);
+	deepEqual(files[PAGE].match(/\S+ †/g), ['3.00 †']);
+	deepEqual(files['docs/images/cores.svg'].match(/\w+, limited by/g), ['gets, limited by']);
 });
 
 test('bench: figures: only the text between the markers is replaced', () => {

@@ -54,8 +54,8 @@ test('bench: sweep: a candidate with failed requests is disqualified', () => {
 
 test('bench: sweep: the best candidate is formatted as configuration file lines', () => {
 	const [candidate] = candidatesFor(1);
-	assert.equal(configOf(candidate ?? assert.fail(), 'why'), '# why\nplacement: "single"\napi-lanes: 1\nwatch-lanes: 1\n');
-	assert.equal(nameOf({ placement: 'own', apiWorkers: 2, watchWorkers: 1 }), 'own --api-lanes 2 --watch-lanes 1');
+	assert.equal(configOf(candidate ?? assert.fail(), 'why'), '# why\nplacement: "single"\napi-workers: 1\nwatch-workers: 1\n');
+	assert.equal(nameOf({ placement: 'own', apiWorkers: 2, watchWorkers: 1 }), 'own --api-workers 2 --watch-workers 1');
 });
 
 test('bench: sweep: a constant-rate load with watchers is ranked by event latency', () => {

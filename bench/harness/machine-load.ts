@@ -1,7 +1,7 @@
 /** Measures how busy the machine's cores are during a step. On a saturated machine, latency is mostly the wait for a core. */
 import { readFileSync } from 'node:fs';
-import type { Sample } from '../harness/sample.ts';
-import type { Session, Timing } from '../harness/session.ts';
+import type { Sample } from './sample.ts';
+import type { Session, Timing } from './session.ts';
 
 export interface SampleWithLoad extends Sample {
 	/** The share of all cores' time that was not idle. Older result files lack it, as do steps that wait for an event. */
