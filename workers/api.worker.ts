@@ -94,6 +94,7 @@ async function openFeatures(context: ApiContext) {
 		...diagnostics.activity(),
 		migrationLag: migration.lag,
 		callers: callers.totals(),
+		traffic: callers.traffic.sample(performance.now()),
 		backups: backups?.manager?.state ?? null,
 		overload: frontEnd?.overload() ?? null,
 	}));

@@ -30,6 +30,7 @@ const SHOWN = [
 	'quorate_store_comparison_',
 	'quorate_thread_busy_seconds_total',
 	'quorate_thread_cpu_',
+	'quorate_thread_idle_seconds_total',
 	'quorate_thread_mailbox_depth',
 	'quorate_thread_turn_seconds',
 	'quorate_tuning_',

@@ -25,6 +25,8 @@ const CORES_PER_API_WORKER = 2;
 const BYTES_PER_API_WORKER = 512 * 2 ** 20;
 /** Beyond this count, the store's thread is the bottleneck. More workers would only use more memory. */
 const API_WORKERS_MAX = 8;
+/** The limit of --api-workers and --watch-workers. */
+const WORKERS_MAX = 64;
 
 export interface WorkerCounts {
 	readonly api: number;
@@ -55,6 +57,11 @@ export function defaultApiWorkers(placement: string, machine: Machine): number {
 	const hasThreads = parsed.ok && parsed.groups.some((roles) => roles.length === 1 && roles[0] === 'api');
 	const affordable = Math.min(API_WORKERS_MAX, machine.cores / CORES_PER_API_WORKER, machine.memoryBytes / BYTES_PER_API_WORKER);
 	return hasThreads ? Math.max(1, Math.floor(affordable)) : 1;
+}
+
+/** Returns the most workers of one role for which a member has the memory, up to the limit of the options. */
+export function workersMax(memoryBytes: number): number {
+	return Math.max(1, Math.min(WORKERS_MAX, Math.floor(memoryBytes / BYTES_PER_API_WORKER)));
 }
 
 function actorsOf(role: Role, { api, watch }: WorkerCounts): Address[] {

@@ -43,11 +43,19 @@ export type TenantRequests = ReadonlyMap<string, Readonly<Record<'requests' | 'r
 
 export type PrefixCounts = ReadonlyMap<string, Readonly<Record<'reads' | 'writes', number>>>;
 
+/** The bytes that clients sent and received in the last few seconds. */
+export interface Traffic {
+	readonly bytesPerSecond: number;
+	/** The part of the busiest connection. */
+	readonly busiestBytesPerSecond: number;
+}
+
 /** The client activity that one API worker has seen. */
 export interface Activity {
 	readonly slow: SlowLists;
 	/** Request counts by client address since startup. */
 	readonly callers: ReadonlyMap<string, number>;
+	readonly traffic: Traffic;
 	/** The request counts by key prefix, one element per API worker. */
 	readonly prefixes: readonly PrefixCounts[];
 	readonly overload: OverloadState | null;

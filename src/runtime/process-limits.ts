@@ -59,22 +59,31 @@ export function cores(): number {
 	return Math.min(Math.max(1, Math.floor(ownCgroup().cores)), availableParallelism());
 }
 
+/** Returns the container's CPU limit in cores, or infinity. It is read again, because a container can be resized. */
+export function cpuQuota(): number {
+	return cpuQuotaOf(ownCgroup().cpuFolders, readText);
+}
+
 export function readCgroup(read: ReadText): Cgroup {
 	const tables = { groups: read('/proc/self/cgroup'), mounts: read('/proc/self/mountinfo') };
 	const memoryFolders = cgroupFolders('memory', tables);
 	const cpuFolders = cgroupFolders('cpu', tables);
-	const quotas = cpuFolders.map((folder) => {
-		const v1 = (): string => `${read(`${folder}/cpu.cfs_quota_us`)} ${read(`${folder}/cpu.cfs_period_us`)}`;
-		const [quota, period] = (read(`${folder}/cpu.max`) || v1()).split(/\s+/);
-		return Number(quota) / Number(period);
-	});
 	return {
 		memoryBytes: memoryLimitOf(memoryFolders, read),
-		cores: lowest(quotas),
+		cores: cpuQuotaOf(cpuFolders, read),
 		memoryFolders,
 		cpuFolders,
 		pidsFolders: cgroupFolders('pids', tables),
 	};
+}
+
+function cpuQuotaOf(folders: readonly string[], read: ReadText): number {
+	const quotas = folders.map((folder) => {
+		const v1 = (): string => `${read(`${folder}/cpu.cfs_quota_us`)} ${read(`${folder}/cpu.cfs_period_us`)}`;
+		const [quota, period] = (read(`${folder}/cpu.max`) || v1()).split(/\s+/);
+		return Number(quota) / Number(period);
+	});
+	return lowest(quotas);
 }
 
 function memoryLimitOf(folders: readonly string[], read: ReadText): number {

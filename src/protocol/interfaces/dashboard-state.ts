@@ -147,6 +147,8 @@ export interface LoadState {
 	readonly seconds: number;
 	readonly threads: readonly ThreadState[];
 	readonly bottleneck: Bottleneck | null;
+	/** True if a thread is saturated, but has not been watched long enough to tell a bottleneck from a burst. */
+	readonly isUndecided: boolean;
 }
 
 /** A member's replication progress. Only the leader reports it. */

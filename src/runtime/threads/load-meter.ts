@@ -33,9 +33,10 @@ export class LoadMeter {
 	readonly #batchMessages = new Histogram(exponentialBounds(1, 2, 14));
 	readonly #readTimes: () => ThreadTimes;
 	readonly #actors: ActorMeter[] = [];
-	/** The thread's times and its busy time, as of the last call to `#updateBusyTime`. */
+	/** The thread's times and its busy and idle time, as of the last call to `#updateBusyTime`. */
 	#times: ThreadTimes;
 	#busy = 0;
+	#idle = 0;
 	#iterations = 0;
 	#cut = 0;
 	/** The meter of the running actor, and the time at which that actor started running. */
@@ -104,6 +105,7 @@ export class LoadMeter {
 				'Time a thread had work: it ran, waited for a CPU, or was blocked on the disk. The rate of this counter is the utilization of the thread.',
 				secondsOfThread(this.#busy),
 			),
+			counter('quorate_thread_idle_seconds_total', 'Time a thread had no work.', secondsOfThread(this.#idle)),
 			counter('quorate_thread_cpu_seconds_total', 'Time a thread ran on a CPU.', secondsOfThread(this.#times.cpuMs)),
 			counter(
 				'quorate_thread_cpu_wait_seconds_total',
@@ -129,7 +131,9 @@ export class LoadMeter {
 	#updateBusyTime(): void {
 		const [before, now] = [this.#times, this.#readTimes()];
 		const runnable = (now.cpuMs ?? 0) - (before.cpuMs ?? 0) + (now.cpuWaitMs ?? 0) - (before.cpuWaitMs ?? 0);
-		this.#busy += Math.max(0, now.activeMs - before.activeMs, runnable);
+		const busy = Math.max(0, now.activeMs - before.activeMs, runnable);
+		this.#busy += busy;
+		this.#idle += Math.max(0, now.elapsedMs - before.elapsedMs - busy);
 		this.#times = now;
 		const remainder = this.#busy - this.#actors.reduce((sum, { milliseconds }) => sum + milliseconds, 0);
 		const owners = socketOwners(this.#actors);

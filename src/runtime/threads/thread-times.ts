@@ -2,6 +2,7 @@
 import { readText } from '../process-limits.ts';
 
 export interface ThreadTimes {
+	readonly elapsedMs: number;
 	/** The time outside the event loop's wait for events. It includes socket callbacks, TLS, garbage collection and blocking disk I/O. */
 	readonly activeMs: number;
 	/** The time on a CPU, or null if this version of Node does not report it. */
@@ -22,6 +23,7 @@ const MICROSECONDS_PER_MILLISECOND = 1_000;
 export function readThreadTimes(): ThreadTimes {
 	const usage = process.threadCpuUsage?.();
 	return {
+		elapsedMs: performance.now(),
 		activeMs: performance.eventLoopUtilization().active,
 		cpuMs: usage === undefined ? null : (usage.user + usage.system) / MICROSECONDS_PER_MILLISECOND,
 		cpuWaitMs: readSchedulerStatistics()?.waitedMs ?? null,

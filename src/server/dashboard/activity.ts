@@ -10,6 +10,10 @@ export function mergeActivity(workers: readonly Activity[]): Activity {
 	return {
 		slow: mergeSlowLists(workers.map(({ slow }) => slow)),
 		callers,
+		traffic: {
+			bytesPerSecond: workers.reduce((sum, { traffic }) => sum + traffic.bytesPerSecond, 0),
+			busiestBytesPerSecond: Math.max(0, ...workers.map(({ traffic }) => traffic.busiestBytesPerSecond)),
+		},
 		prefixes: workers.flatMap(({ prefixes }) => prefixes),
 		overload: workers.flatMap(({ overload }) => overload ?? []).sort((a, b) => b.refuses - a.refuses)[0] ?? null,
 		backups: workers.find(({ backups }) => backups !== null)?.backups ?? null,

@@ -8,6 +8,7 @@ import { MEBIBYTE } from '../../base/bytes.ts';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import type { Alert, ElectionState, LinkState, MemberRow, MemberState, SlowCause } from '../../protocol/interfaces/dashboard-state.ts';
 import { backupAlerts } from './backup-alerts.ts';
+import { saturatedActors } from './bottleneck-alerts.ts';
 import type { Flood } from './floods.ts';
 import { packetLoss, refusedUpgrades } from './link-alerts.ts';
 
@@ -54,6 +55,7 @@ export function findAlerts({ members, causes, floods, now }: AlertInputs): reado
 		...unreachableFromLeader(states, members, nameOf),
 		...unpatchedAddons(states, nameOf),
 		...unusableTlsFiles(states, nameOf),
+		...saturatedActors(running, nameOf),
 		...floods.map((flood) => floodAlert(flood, nameOf)),
 		...overloads(states, nameOf),
 		...packetLoss(running, namesOf),

@@ -20,6 +20,7 @@ import { busiestPrefixes } from '../diagnostics/busy-prefixes.ts';
 import { mergeActivity } from './activity.ts';
 import { BusyCallers } from './busy-callers.ts';
 import { CpuWait, SHORTAGE_MILLISECONDS } from './cpu-wait.ts';
+import type { LoadReport, OwnLoad } from './own-load.ts';
 import { type Pace, sleep } from './pace.ts';
 
 export interface SeenElection {
@@ -50,6 +51,7 @@ export interface OwnStateOptions {
 export interface OwnStatePorts {
 	readonly worker: DashboardWorker;
 	readonly addonRemedy: string | null;
+	readonly load?: OwnLoad;
 	/** The total time for which a CPU limit has stopped the process. */
 	readonly throttledSeconds?: () => number;
 	/** Returns one element per API worker. */
@@ -136,7 +138,8 @@ export class OwnState {
 		await this.#figures();
 		const probed = sleep(PROBE_MILLISECONDS + STAGGER_MILLISECONDS * this.#staggerPosition);
 		await sleep(METRICS_STAGGER_MILLISECONDS * (1 + this.#staggerPosition));
-		const metrics = shownMetrics(await scrape('shown'));
+		const page = await scrape('shown');
+		const metrics = shownMetrics(page);
 		await probed;
 		await pace?.();
 		const [figures, raft, progress, activity, view] = await Promise.all([
@@ -152,14 +155,15 @@ export class OwnState {
 		}
 		this.#transfers = view?.transfers ?? this.#transfers;
 		const placement = view === null ? null : withoutTransfers(view);
-		return worker.reader.read((store) => this.#compose(store, { figures, raft, progress: progress ?? [], metrics, activity, placement }));
+		const load = this.#ports.load?.sample(page, activity.traffic, performance.now()) ?? { load: null, isSlowThread: false };
+		return worker.reader.read((store) => this.#compose(store, { figures, raft, progress: progress ?? [], metrics, activity, placement, ...load }));
 	}
 
 	#figures(): Promise<PeerStats | null> {
 		return new Promise((resolve) => this.#ports.worker.fetchPeerStats(resolve));
 	}
 
-	#compose(view: ReadView, { figures, raft, progress, metrics, activity, placement }: ReportInputs): MemberState {
+	#compose(view: ReadView, { figures, raft, progress, metrics, activity, placement, load, isSlowThread }: ReportInputs): MemberState {
 		const { memberId, heartbeatMs, electionMs, quotaBytes, v2AnonymousAccess } = this.#options;
 		const { worker, storeSizes } = this.#ports;
 		const { backups } = activity;
@@ -188,7 +192,8 @@ export class OwnState {
 			overload: activity.overload,
 			addonRemedy: this.#ports.addonRemedy,
 			cpuWaitMs,
-			isShortOfCpu: (cpuWaitMs ?? 0) >= SHORTAGE_MILLISECONDS,
+			isShortOfCpu: (cpuWaitMs ?? 0) >= SHORTAGE_MILLISECONDS && !isSlowThread,
+			load,
 			isCpuThrottled: (this.#ports.throttledSeconds?.() ?? 0) > this.#throttledBefore,
 			isV2Exposed: v2AnonymousAccess && isV2Exposed(view),
 			alarms: listAlarms(view).map(({ kind, memberId: of }) => ({ kind: ALARM_NAMES[kind], member: BigInt.asUintN(64, of).toString(16) })),
@@ -237,7 +242,7 @@ function firstOf({ minute, hour }: SlowLists): SlowLists {
 	return { minute: minute.slice(0, SLOW_MAX), hour: hour.slice(0, SLOW_MAX) };
 }
 
-interface ReportInputs {
+interface ReportInputs extends LoadReport {
 	readonly figures: PeerStats;
 	readonly raft: RaftStatus;
 	readonly progress: readonly MemberProgress[];

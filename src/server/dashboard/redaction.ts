@@ -27,6 +27,7 @@ const SHOWN_FIELDS = [
 	'cpuWaitMs',
 	'isShortOfCpu',
 	'isCpuThrottled',
+	'load',
 	'addonRemedy',
 	'alarms',
 	'links',

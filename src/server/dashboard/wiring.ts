@@ -1,9 +1,12 @@
 /** Assembles the dashboard routes that an API worker serves on the client port. */
 
+import { workersMax } from '../../config/placement.ts';
+import { isSharedByWorkers } from '../../net/bind-url.ts';
 import { RTT_HISTORY, STATE } from '../../net/peers/rpcs.ts';
 import { STATE_MILLISECONDS } from '../../net/peers/wiring.ts';
 import type { Activity } from '../../protocol/thread-messages.ts';
-import { throttledSeconds } from '../../runtime/process-limits.ts';
+import { readCpuSupply } from '../../runtime/cpu-supply.ts';
+import { memoryBytes, throttledSeconds } from '../../runtime/process-limits.ts';
 import { addonRemedy } from '../../storage/lmdb/addon/status.ts';
 import { hasFixedAddon } from '../../storage/lmdb/library.ts';
 import type { AuthFreshness } from '../auth/freshness.ts';
@@ -14,6 +17,7 @@ import { ClusterStates, type PolledMember } from './cluster-states.ts';
 import { eventStreams } from './events-route.ts';
 import { keyRoutes } from './keys-route.ts';
 import { OwnState } from './member-state.ts';
+import { OwnLoad } from './own-load.ts';
 import { makePace } from './pace.ts';
 import { pageRoutes } from './page-route.ts';
 import { rttHistoryRoute } from './rtt-history-route.ts';
@@ -33,12 +37,19 @@ export async function openWorkerDashboard(
 		quotaBytes: config.quotaBackendBytes,
 		v2AnonymousAccess: config.enableV2 && config.auth.v2AnonymousAccess,
 	};
+	const threadSettings = {
+		apiWorkers: config.apiLanes,
+		watchWorkers: config.watchLanes,
+		workersMax: workersMax(memoryBytes()),
+		sharesPorts: config.listenClientUrls.some(isSharedByWorkers),
+	};
 	const pace = makePace();
 	const own = new OwnState(options, {
 		worker,
 		pace,
 		scrape,
 		throttledSeconds,
+		load: new OwnLoad(threadSettings, readCpuSupply),
 		storeSizes: () => readers.sizes(),
 		activity: workers.query('activity', activity),
 		addonRemedy: hasFixedAddon() ? null : addonRemedy(),

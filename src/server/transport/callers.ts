@@ -1,5 +1,6 @@
-import { BoundedMap } from '../../base/bounded-map.ts';
 /** Counts requests per client address on one API worker, for the dashboard's list of busy clients. The counts enforce no limit (see limits/). */
+import { BoundedMap } from '../../base/bounded-map.ts';
+import { ConnectionTraffic } from './connection-traffic.ts';
 
 export interface CallingConnection {
 	readonly remoteAddress: string;
@@ -11,6 +12,7 @@ export interface CallingConnection {
 const ADDRESSES_MAX = 1_024;
 
 export class Callers {
+	readonly traffic = new ConnectionTraffic();
 	/** Open connections, which count their own requests. */
 	readonly #open = new Set<CallingConnection>();
 	/** Request counts by address, for all requests that `#open` does not cover. */

@@ -53,9 +53,13 @@ export async function openClientListeners(options: ClientListenersOptions, ports
 		openHttp1: ({ handle, handleUpgrade }) =>
 			new ClientHttp1({ ...http1Options, handleUpgrade }, (request, response) => {
 				callers?.add(addressOf(request.socket), 1);
+				callers?.traffic.track(request.socket);
 				handle(request, response);
 			}),
-		acceptHttp2: (socket, { grpc, http, origins }) => engine.accept(socket, http === null ? null : new HttpStreams(socket, http, !grpc), origins),
+		acceptHttp2: (socket, { grpc, http, origins }) => {
+			callers?.traffic.track(socket);
+			engine.accept(socket, http === null ? null : new HttpStreams(socket, http, !grpc), origins);
+		},
 		requestRefused: refusalReporter(logger, refused),
 		gate,
 		logger,

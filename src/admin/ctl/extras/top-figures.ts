@@ -6,6 +6,7 @@ import { entriesBehind } from '../../../clients/status/follower-stats.ts';
 import { titleIn, titleOf } from '../../../clients/status/member-title.ts';
 import { increases, type MetricSample, quantileMs, type Scrape, totalOf } from '../../../clients/status/metric-lines.ts';
 import { leaderOf, type StreamState } from '../../../clients/status/stream-state.ts';
+import { busiestThread } from '../../../clients/status/thread-load.ts';
 import type { ClusterState, MemberRow, SlowCall } from '../../../protocol/interfaces/dashboard-state.ts';
 import { EXIT, Failure } from '../failure.ts';
 
@@ -25,6 +26,8 @@ export interface TopMember {
 	readonly callsPerSecond: number;
 	/** CPU usage, in cores. */
 	readonly cpu: number;
+	/** Null if the member does not report the load of its threads. */
+	readonly busiestThread: { readonly name: string; readonly busy: number } | null;
 	readonly memoryBytes: number;
 	readonly storeBytes: number;
 	/** Negative if there is no quota. */
@@ -171,6 +174,7 @@ export function problemsOf({ members, causes, alerts }: ClusterState): readonly 
 function memberOf(member: MemberRow, leader: MemberRow | null, scrapes: ReadonlyMap<string, readonly Scrape[]>): TopMember {
 	const { id, state, isStale } = member;
 	const own = scrapes.get(id) ?? [];
+	const thread = busiestThread(state?.load);
 	const link = leader?.state?.links.find((each) => each.id === id);
 	return {
 		name: titleOf(member),
@@ -182,6 +186,7 @@ function memberOf(member: MemberRow, leader: MemberRow | null, scrapes: Readonly
 		behind: id === leader?.id ? null : entriesBehind(member, leader?.state ?? null),
 		callsPerSecond: rateOf(own, HANDLED),
 		cpu: rateOf(own, 'process_cpu_seconds_total'),
+		busiestThread: thread === null ? null : { name: thread.name, busy: thread.busy },
 		memoryBytes: own.length === 0 ? 0 : totalOf((own.at(-1) as Scrape).samples, 'process_resident_memory_bytes'),
 		storeBytes: state?.usedBytes ?? 0,
 		quotaBytes: state?.quotaBytes ?? 0,

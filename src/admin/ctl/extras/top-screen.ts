@@ -36,6 +36,8 @@ const PREFIXES_MAX = 5;
 const CLIENTS_MAX = 3;
 const SLOW_MAX = 20;
 const KEY_MAX = 40;
+/** Enough for a problem and its remedy on a narrow terminal. */
+const PROBLEM_LINES_MAX = 3;
 
 export function drawTop({ figures, writes, reads }: TopView, { rows, fit, paint }: Viewport): readonly string[] {
 	const lines: string[] = [];
@@ -55,7 +57,9 @@ export function drawTop({ figures, writes, reads }: TopView, { rows, fit, paint 
 	};
 	add(headline(figures), figures.leader === null ? 'removed' : 'strong');
 	for (const problem of figures.problems) {
-		add(`! ${problem}`, 'changed');
+		for (const line of wrapped(`! ${problem}`, fit).slice(0, PROBLEM_LINES_MAX)) {
+			add(line, 'changed');
+		}
 	}
 	add(`writes ${showRate(figures.writesPerSecond).padStart(8)} per second  ${sparkline(writes, HISTORY_COLUMNS)}`);
 	add(`reads  ${showRate(figures.readsPerSecond).padStart(8)} per second  ${sparkline(reads, HISTORY_COLUMNS)}`);
@@ -66,6 +70,23 @@ export function drawTop({ figures, writes, reads }: TopView, { rows, fit, paint 
 	table('Busiest clients', CLIENT_COLUMNS, figures.clients.slice(0, CLIENTS_MAX));
 	table('Slowest requests in the last minute', SLOW_COLUMNS, figures.slow.slice(0, Math.max(0, slowRows)));
 	return lines.slice(0, rows);
+}
+
+/** Breaks the text between words into lines that fit the screen. */
+function wrapped(text: string, fit: Viewport['fit']): readonly string[] {
+	if (fit(text) === text) {
+		return [text];
+	}
+	const lines: string[] = [];
+	for (const word of text.split(' ')) {
+		const longer = `${lines.at(-1)} ${word}`;
+		if (lines.length > 0 && fit(longer) === longer) {
+			lines[lines.length - 1] = longer;
+		} else {
+			lines.push(lines.length === 0 ? word : `  ${word}`);
+		}
+	}
+	return lines;
 }
 
 function headline({ at, cluster, leader, term, members, revision }: TopFigures): string {
@@ -85,7 +106,12 @@ const MEMBER_COLUMNS: readonly Column<TopMember>[] = [
 	{ title: 'CPU', isNumber: true, cell: ({ cpu }) => cpu.toFixed(2) },
 	{ title: 'MEMORY', isNumber: true, cell: ({ memoryBytes }) => showSize(memoryBytes) },
 	{ title: 'DB IN USE', isNumber: true, cell: showStoreSize },
+	{ title: 'BUSIEST THREAD', cell: showBusiestThread },
 ];
+
+function showBusiestThread({ busiestThread: thread }: TopMember): string {
+	return thread === null ? '–' : `${escapeControls(thread.name)} ${(100 * thread.busy).toFixed(0)} %`;
+}
 
 function showStoreSize({ storeBytes, quotaBytes }: TopMember): string {
 	const full = quotaBytes > 0 ? ` (${((100 * storeBytes) / quotaBytes).toFixed(0)} %)` : '';

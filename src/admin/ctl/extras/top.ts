@@ -3,6 +3,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../clients/status/stream-state.ts';
+import { isLoadUndecided } from '../../../clients/status/thread-load.ts';
 import { type Context, EXIT, Failure, noArguments } from '../command.ts';
 import { textOfError } from '../session.ts';
 import { Terminal } from '../terminal.ts';
@@ -16,6 +17,8 @@ const HISTORY_MAX = 60;
 const COUNT_MAX = 1_000_000;
 /** Output starts with the second event, because a rate needs two samples. */
 const FIRST_SHOWN = 2;
+/** Output starts up to this many events later while a saturated thread is being diagnosed. */
+const UNDECIDED_EVENTS_MAX = 10;
 const RETRY_MILLISECONDS = 1_000;
 
 export async function top(context: Context): Promise<void> {
@@ -31,19 +34,22 @@ async function print({ session, out }: Context, { isJson, count }: { readonly is
 	const unbounded = { rows: Number.POSITIVE_INFINITY, fit: (text: string) => text, paint: (_: unknown, text: string) => text };
 	let received = EMPTY_STREAM_STATE;
 	let events = 0;
+	let printed = 0;
 	let view: TopView | null = null;
 	for await (const event of clusterEvents(session)) {
 		received = withEvent(received, event, performance.now());
 		// A busy member may omit its own state from the first few events. Do not count those events.
 		events += event.members.some(({ isSelf, state }) => isSelf && state !== null) ? 1 : 0;
 		const figures = figuresOf(received);
-		if (figures === null || events < FIRST_SHOWN) {
+		const firstShown = FIRST_SHOWN + (printed === 0 && isLoadUndecided(event) ? UNDECIDED_EVENTS_MAX : 0);
+		if (figures === null || events < firstShown) {
 			continue;
 		}
 		view = withFigures(view, figures);
 		out.write(isJson ? `${JSON.stringify(figures)}\n` : `${drawTop(view, unbounded).join('\n')}\n`);
 		await out.ready();
-		if (events - FIRST_SHOWN + 1 >= count) {
+		printed += 1;
+		if (printed >= count) {
 			failIfCritical(event);
 			return;
 		}

@@ -1,5 +1,6 @@
 /** Reads the dashboard's event stream until the members have reported. The first events lack the report of a busy or distant member. */
 import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../clients/status/stream-state.ts';
+import { isLoadUndecided } from '../../../clients/status/thread-load.ts';
 import type { ClusterEvent, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
 
 export interface Reports {
@@ -8,6 +9,8 @@ export interface Reports {
 }
 
 const EVENTS_MAX = 8;
+/** A saturated member is slow to report, and its diagnosis needs reports that are five seconds apart. */
+const UNDECIDED_EVENTS_MAX = 15;
 
 /** Returns null if the stream ends without an event. */
 export async function awaitReports(events: AsyncIterable<ClusterEvent>, eventsMin = 1): Promise<Reports | null> {
@@ -16,7 +19,9 @@ export async function awaitReports(events: AsyncIterable<ClusterEvent>, eventsMi
 	for await (const event of events) {
 		received = withEvent(received, event, performance.now());
 		count += 1;
-		if (count >= EVENTS_MAX || (count >= eventsMin && isComplete(event))) {
+		const isReported = count >= EVENTS_MAX || (count >= eventsMin && isComplete(event));
+		const awaitsLoad = eventsMin > 1 && count < UNDECIDED_EVENTS_MAX && isLoadUndecided(event);
+		if (isReported && !awaitsLoad) {
 			break;
 		}
 	}

@@ -22,7 +22,7 @@ function work(milliseconds: number): void {
 
 /** Returns a meter whose thread has spent the times that the test assigns to `times`. */
 function meterWithTimes() {
-	const times = { activeMs: 0, cpuMs: 0, cpuWaitMs: 0 };
+	const times = { elapsedMs: 0, activeMs: 0, cpuMs: 0, cpuWaitMs: 0 };
 	return { times, meter: new LoadMeter(() => ({ ...times })) };
 }
 
@@ -92,7 +92,7 @@ for (const [roles, expected] of [
 }
 
 test('runtime: load meter: a system without scheduler statistics reports no wait for a CPU', () => {
-	const meter = new LoadMeter(() => ({ activeMs: 1, cpuMs: null, cpuWaitMs: null }));
+	const meter = new LoadMeter(() => ({ elapsedMs: 1, activeMs: 1, cpuMs: null, cpuWaitMs: null }));
 	meter.addActor(RAFT);
 	assert.deepEqual(read(meter.metrics(0), 'quorate_thread_cpu_wait_seconds_total'), []);
 });

@@ -1,0 +1,61 @@
+/** Measures the load of this member's threads for its status report, and diagnoses a bottleneck that has lasted for a whole window. */
+import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
+import type { LoadState } from '../../protocol/interfaces/dashboard-state.ts';
+import type { Traffic } from '../../protocol/thread-messages.ts';
+import { findBottleneck, type ThreadSettings } from './bottleneck.ts';
+import { SampleWindow, WINDOW_MILLISECONDS } from './sample-window.ts';
+import { ThreadLoads } from './thread-loads.ts';
+
+/** See runtime/cpu-supply.ts. */
+interface CpuSupply {
+	readonly cores: number;
+	readonly usedSeconds: number;
+	readonly idleSeconds: number | null;
+	readonly hasThreadLimit: boolean;
+}
+
+export interface LoadReport {
+	readonly load: LoadState | null;
+	/** True if this thread waits for a CPU only because of its own limit. The member is then not short of CPU. */
+	readonly isSlowThread: boolean;
+}
+
+/** With hysteresis, so that the diagnosis of a thread near the threshold does not come and go. */
+const BUSY_MIN = { begins: 0.85, goesOn: 0.75 } as const;
+/** Below this, the busiest connection may be that of a dashboard. */
+const CONNECTION_BYTES_PER_SECOND_MIN = 200_000;
+
+export class OwnLoad {
+	readonly #settings: ThreadSettings;
+	readonly #readSupply: () => CpuSupply;
+	readonly #threads = new ThreadLoads();
+	readonly #supplies = new SampleWindow<CpuSupply>();
+	#wasSaturated = false;
+
+	constructor(settings: ThreadSettings, readSupply: () => CpuSupply) {
+		this.#settings = settings;
+		this.#readSupply = readSupply;
+	}
+
+	/** `page` is the member's metrics page, and `now` is from performance.now(). */
+	sample(page: string, traffic: Traffic, now: number): LoadReport {
+		const supply = this.#readSupply();
+		const before = this.#supplies.add(supply, now);
+		const measured = this.#threads.sample(page, now);
+		if (measured === null || before === null) {
+			this.#wasSaturated = false;
+			return { load: null, isSlowThread: supply.hasThreadLimit };
+		}
+		const { seconds, threads } = measured;
+		const idle = supply.idleSeconds === null ? Number.POSITIVE_INFINITY : (supply.idleSeconds - (before.value.idleSeconds ?? 0)) / seconds;
+		const freeCores = Math.max(0, Math.min(idle, supply.cores - (supply.usedSeconds - before.value.usedSeconds) / seconds));
+		const { bytesPerSecond, busiestBytesPerSecond } = traffic;
+		const connectionShare = busiestBytesPerSecond < CONNECTION_BYTES_PER_SECOND_MIN ? 0 : busiestBytesPerSecond / bytesPerSecond;
+		const busyMin = BUSY_MIN[this.#wasSaturated ? 'goesOn' : 'begins'];
+		const isWholeWindow = seconds * MILLISECONDS_PER_SECOND >= WINDOW_MILLISECONDS;
+		const found = findBottleneck({ ...this.#settings, threads, busyMin, freeCores, connectionShare });
+		const bottleneck = isWholeWindow ? found : null;
+		this.#wasSaturated = bottleneck !== null;
+		return { load: { seconds, threads, bottleneck, isUndecided: found !== bottleneck }, isSlowThread: supply.hasThreadLimit };
+	}
+}

@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { OwnLoad } from '../../../../src/server/dashboard/own-load.ts';
+
+const SETTINGS = { apiWorkers: 1, watchWorkers: 1, workersMax: 8, sharesPorts: true };
+const NO_TRAFFIC = { bytesPerSecond: 0, busiestBytesPerSecond: 0 };
+
+/** Returns a function that lets a second pass in which the API worker has the given load, and returns the report. */
+function member({ cores = 4, idleCores = 3, traffic = NO_TRAFFIC } = {}) {
+	const totals = { seconds: 0, busy: 0 };
+	const own = new OwnLoad(SETTINGS, () => ({ cores, usedSeconds: totals.busy, idleSeconds: idleCores * totals.seconds, hasThreadLimit: false }));
+	return (busy: number, seconds = 1) => {
+		totals.seconds += seconds;
+		totals.busy += busy * seconds;
+		const page = [
+			`quorate_thread_busy_seconds_total{thread="api/0"} ${totals.busy}`,
+			`quorate_thread_idle_seconds_total{thread="api/0"} ${totals.seconds - totals.busy}`,
+			`quorate_thread_cpu_seconds_total{thread="api/0"} ${totals.busy}`,
+			`quorate_actor_busy_seconds_total{actor="api/0",role="api",thread="api/0"} ${totals.busy}`,
+		];
+		return own.sample(page.join('\n'), traffic, 1_000 * totals.seconds).load;
+	};
+}
+
+function remedyAfterSaturation(second: ReturnType<typeof member>): string {
+	return Array.from({ length: 6 }, () => second(1)).at(-1)?.bottleneck?.remedy ?? '';
+}
+
+test("own load: the second report has each thread's load, and null for a figure that the system lacks", () => {
+	const second = member();
+	assert.equal(second(1), null);
+	assert.deepEqual(second(0.5)?.threads, [{ name: 'api/0', actors: [{ name: 'api/0', busy: 0.5 }], busy: 0.5, working: 0.5, waitingForCpu: null }]);
+});
+
+test('own load: a saturated thread is undecided until it has been watched for five seconds', () => {
+	const second = member();
+	second(1);
+	const states = Array.from({ length: 5 }, () => second(1)).map((load) => [load?.isUndecided, load?.bottleneck?.role]);
+	assert.deepEqual(states, [...Array(4).fill([true, undefined]), [false, 'api']]);
+});
+
+test('own load: a burst of three seconds is no bottleneck', () => {
+	const second = member();
+	const found = [0, 1, 1, 1, 0.1, 0.1, 0.1].map((busy) => second(busy)?.bottleneck ?? null);
+	assert.deepEqual(found, Array(7).fill(null));
+});
+
+test('own load: a bottleneck stays just below the threshold, and ends two seconds after the load', () => {
+	const second = member();
+	remedyAfterSaturation(second);
+	const found = [0.8, 0.8, 0.8, 0.8, 0.8, 0, 0].map((busy) => second(busy)?.bottleneck !== null);
+	assert.deepEqual([found.at(4), found.at(-1)], [true, false]);
+});
+
+test('own load: the samples of a dashboard that was closed long ago are not used', () => {
+	const second = member();
+	remedyAfterSaturation(second);
+	assert.equal(second(1, 60), null);
+});
+
+test('own load: free cores are bounded by the idle CPUs and by the CPU limit', () => {
+	const remedies = [{}, { idleCores: 0.2 }, { cores: 1.3 }].map((machine) => remedyAfterSaturation(member(machine)));
+	assert.deepEqual(
+		remedies.map((remedy) => /^set|only [\d.]+ cores/.exec(remedy)?.[0]),
+		['set', 'only 0.2 cores', 'only 0.3 cores'],
+	);
+});
+
+test("own load: a connection with little traffic, such as a dashboard's, is not blamed", () => {
+	const remedies = [1e4, 1e7].map((bytes) => remedyAfterSaturation(member({ traffic: { bytesPerSecond: bytes, busiestBytesPerSecond: bytes } })));
+	assert.deepEqual(
+		remedies.map((remedy) => remedy.includes('one connection')),
+		[false, true],
+	);
+});
