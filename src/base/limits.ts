@@ -270,3 +270,6 @@ assert(H2_CANCELS_BURST > H2_STREAMS_MAX, 'a client must be able to cancel all o
 assert(READ_DEBT_MILLISECONDS_MAX > READ_SLICE_MILLISECONDS, 'the cap on indirect work must exceed the threshold for throttling');
 assert(Math.max(H2_SOCKET_BYTES_MAX, H2_SOCKET_BYTES_LIST) < H2_SOCKET_BYTES_PAUSE, 'responses must be held back before reading is paused');
 assert(PROPOSED_BYTES_MAX < PEER_QUEUE_BYTES_MAX, "a follower's proposals must fit the queue to its leader");
+
+/** An RTT between members above this is slow, as in etcd's alert etcdMemberCommunicationSlow. */
+export const SLOW_RTT_MILLISECONDS = 150;

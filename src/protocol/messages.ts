@@ -511,6 +511,9 @@ export interface LatencyStats {
 	readonly hour: HourRttStats;
 	/** Age of the outstanding probe, or null if there is none. */
 	readonly unanswered: number | null;
+	/** The time since the last response to a probe, and since the last slow response. Null if there was none. */
+	readonly silentMs?: number | null;
+	readonly sinceSlowMs?: number | null;
 	/** True if the heartbeat connection is established. */
 	readonly isUp: boolean;
 	/** Why the connection failed or was lost. Null if it is up, or if the first dial is still in progress. */

@@ -1,5 +1,7 @@
 /** The findings of `doctor` (what is wrong, where, why it matters, and the remedy) and its exit codes. */
 
+export { listOf } from '../../clients/status/member-title.ts';
+
 export type Severity = 'critical' | 'warning';
 
 export interface Finding {
@@ -20,10 +22,12 @@ export interface Unchecked {
 	readonly why: string;
 }
 
-/** The result of some checks. They have passed only if both lists are empty. */
+/** The result of some checks. They have passed only if `findings` and `unseen` are empty. */
 export interface Checked {
 	readonly findings: readonly Finding[];
 	readonly unseen: readonly Unchecked[];
+	/** Observations that also occur in a healthy cluster. They do not affect the exit code. */
+	readonly notices?: readonly Finding[];
 }
 
 export interface Diagnosis extends Checked {
@@ -57,12 +61,10 @@ export function notChecked(where: string, why: string): Checked {
 
 /** Lists the most severe findings first, otherwise in the original order. */
 export function combined(...results: readonly Checked[]): Checked {
+	const notices = results.flatMap((result) => result.notices ?? []);
 	return {
+		...(notices.length === 0 ? {} : { notices }),
 		findings: results.flatMap(({ findings }) => findings).sort((a, b) => WEIGHT[a.severity] - WEIGHT[b.severity]),
 		unseen: results.flatMap(({ unseen }) => unseen),
 	};
-}
-
-export function listOf(names: readonly string[]): string {
-	return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }

@@ -10,16 +10,17 @@ const COLUMN = 10;
 const LINE_COLUMNS = 100;
 const INDENT = ' '.repeat(COLUMN);
 
-export function diagnosisLines({ seen, findings, unseen, plan = [] }: Diagnosis, painter: Painter): readonly string[] {
+export function diagnosisLines({ seen, findings, unseen, notices = [], plan = [] }: Diagnosis, painter: Painter): readonly string[] {
 	const nothing = findings.length === 0 && unseen.length === 0 ? [`No problems found. Checked: ${seen}.`] : [];
 	const found = findings.flatMap((finding) => [...linesOf(finding, painter), '']);
 	const unchecked = unseen.flatMap(({ where, why }) => wrapped(`${where === '' ? '' : `${where}: `}${why}`, 'unchecked'));
+	const noted = notices.flatMap(({ what, why, name }) => wrapped(`${what}. ${why} [${name}]`, 'notice'));
 	const next = plan.flatMap((step, i) => wrapped(step, i === 0 ? 'next' : ''));
-	return [...nothing, ...(unchecked.length + next.length === 0 ? found.slice(0, -1) : found), ...unchecked, ...next];
+	return [...nothing, ...(unchecked.length + noted.length + next.length === 0 ? found.slice(0, -1) : found), ...unchecked, ...noted, ...next];
 }
 
-export function diagnosisJson({ seen, findings, unseen, plan }: Diagnosis): string {
-	return JSON.stringify({ seen, findings, unseen, ...(plan === undefined ? {} : { plan }) });
+export function diagnosisJson({ seen, findings, unseen, notices, plan }: Diagnosis): string {
+	return JSON.stringify({ seen, findings, unseen, notices, plan });
 }
 
 function linesOf({ severity, name, where, what, why, remedy }: Finding, painter: Painter): readonly string[] {

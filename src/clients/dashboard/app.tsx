@@ -3,7 +3,6 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Alert, ClusterState } from '../../protocol/interfaces/dashboard-state.ts';
 import { showAge } from '../status/format.ts';
 import { titleOf } from '../status/member-title.ts';
-import { measuredAlerts } from './alerts/measured-alerts.ts';
 import { AlertsView } from './alerts/view.tsx';
 import { MigrationPanel } from './cluster/migration.tsx';
 import { ClusterView } from './cluster/view.tsx';
@@ -32,7 +31,7 @@ export function App() {
 	const live = useLive();
 	const route = useRoute();
 	const view = VIEWS.find(({ name }) => name === route.view)?.name ?? VIEWS[0].name;
-	const alerts = live.state === null ? [] : [...live.state.alerts, ...measuredAlerts(live.state, live.scrapes)];
+	const alerts = live.state === null ? [] : [...live.state.alerts, ...(live.state.notices ?? [])];
 	useEffect(() => {
 		const pressed = (event: KeyboardEvent): void => {
 			const isTyping = event.target instanceof HTMLElement && /^(INPUT|TEXTAREA|SELECT)$/.test(event.target.tagName);

@@ -7,3 +7,7 @@ export function titleOf({ name, id }: { readonly name: string; readonly id: stri
 export function titleIn(members: readonly Parameters<typeof titleOf>[0][], id: string): string {
 	return titleOf(members.find((member) => member.id === id) ?? { id, name: '' });
 }
+
+export function listOf(names: readonly string[]): string {
+	return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
+}

@@ -34,7 +34,7 @@ const CONDITIONS: Readonly<Record<PlacedMember['condition'], string>> = {
 };
 
 /** Prefers the leader's view, because the leader decides on transfers. Returns null if no responding member has a view. */
-export function placementOf(state: ClusterState): Placement | null {
+export function placementOf(state: Pick<ClusterState, 'members'>): Placement | null {
 	const candidates = [leaderOf(state), state.members.find(({ isSelf }) => isSelf), ...state.members];
 	const view = candidates.find((member) => member?.isStale === false && member.state?.placement != null)?.state?.placement;
 	if (view == null) {

@@ -19,7 +19,7 @@ const SCRAPES_MIN = 3;
 const NO_SLOW: MemberState['slow'] = { minute: [], hour: [] };
 
 /** Returns the leader, or null. A leader that has stopped reporting is still returned if all responding members name it as their leader. */
-export function leaderOf({ members }: ClusterState): MemberRow | null {
+export function leaderOf({ members }: Pick<ClusterState, 'members'>): MemberRow | null {
 	const leading = members.filter(({ state }) => state?.role === 'leader').sort((a, b) => (b.state?.term ?? 0) - (a.state?.term ?? 0));
 	const isFollowed = ({ id }: MemberRow): boolean => members.every(({ isStale, state }) => isStale || state === null || state.leader === id);
 	return leading.find((member) => !member.isStale || isFollowed(member)) ?? null;

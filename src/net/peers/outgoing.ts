@@ -1,5 +1,6 @@
 /** The two outgoing links to one member (control and bulk), with their RTT statistics. Reports disconnects and logs changes of link state. */
 
+import { SLOW_RTT_MILLISECONDS } from '../../base/limits.ts';
 import type { Random } from '../../base/random.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { PeerAddress, PeerEvents } from '../../protocol/interfaces/peer-links.ts';
@@ -68,6 +69,9 @@ export class OutgoingPeer {
 	/** A lost connection is not reported again until one of the two links has reconnected. */
 	#isLossReported = false;
 	#losses = 0;
+	/** When a probe was last answered, and last answered slowly, from performance.now(). */
+	#answeredAt: number | null = null;
+	#slowAt: number | null = null;
 	/** The last logged failure per channel, so that repeats are not logged. */
 	readonly #logged = new Map<Channel, string>();
 	readonly #latency = new LatencyMeter();
@@ -183,6 +187,8 @@ export class OutgoingPeer {
 			recent: this.#recent.figures(performance.now()),
 			hour: this.#hour.figures(performance.now()),
 			unanswered: this.#control.unansweredMilliseconds,
+			silentMs: this.#answeredAt === null ? null : performance.now() - this.#answeredAt,
+			sinceSlowMs: this.#slowAt === null ? null : performance.now() - this.#slowAt,
 			isUp: this.#control.isUp,
 			lastError: this.#logged.get(CHANNEL.control) ?? null,
 			...(this.#control.isReversed ? { reverse: { dialError: this.#control.dialError ?? '', advertised: this.#advertised } } : {}),
@@ -278,6 +284,8 @@ export class OutgoingPeer {
 				this.#ports.traffic.observeRtt(milliseconds);
 				if (channel === CHANNEL.control) {
 					const rtt = { at: performance.now(), milliseconds };
+					this.#answeredAt = rtt.at;
+					this.#slowAt = milliseconds > SLOW_RTT_MILLISECONDS ? rtt.at : this.#slowAt;
 					this.#recent.note(rtt);
 					this.#hour.note(rtt);
 					this.#hourHistory.note(rtt);

@@ -12,6 +12,9 @@ const STEPS_MAX = 12;
 const LOSSY_SHARE = 0.01;
 /** A short outage also causes retransmissions, but in fewer steps. */
 const LOSSY_STEPS_MIN = 4;
+/** A link counts as repaired after this many steps without a loss, if its earlier loss rate predicts at least REPAIRED_LOSSES_MIN losses in them. */
+const REPAIRED_STEPS_MIN = 2;
+const REPAIRED_LOSSES_MIN = 5;
 
 export class TcpMeter<Connection extends object> {
 	readonly #read: (connection: Connection) => TcpInfo | null;
@@ -56,7 +59,9 @@ export class TcpMeter<Connection extends object> {
 		// Jitter and delayed ACKs cause spurious retransmissions on a link that loses nothing.
 		const lossShare = Math.max(0, sum('retransmitted') - sum('spurious')) / Math.max(1, sum('sent'));
 		const lossySteps = this.#steps.filter(({ retransmitted, spurious }) => retransmitted > spurious).length;
-		const isLossy = lossShare >= LOSSY_SHARE && lossySteps >= LOSSY_STEPS_MIN;
+		const clean = this.#steps.slice(this.#steps.findLastIndex(({ retransmitted, spurious }) => retransmitted > spurious) + 1);
+		const isRepaired = clean.length >= REPAIRED_STEPS_MIN && lossShare * clean.reduce((total, { sent }) => total + sent, 0) >= REPAIRED_LOSSES_MIN;
+		const isLossy = lossShare >= LOSSY_SHARE && lossySteps >= LOSSY_STEPS_MIN && !isRepaired;
 		const rttMs = connection === null ? null : (this.#read(connection)?.rttMs ?? null);
 		return { tcp: { ...this.#totals, rttMs, lossShare, isLossy, hasLowRto: this.#steps.some(({ hasLowRto }) => hasLowRto) } };
 	}

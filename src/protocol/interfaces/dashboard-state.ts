@@ -31,6 +31,9 @@ export interface LinkState {
 	};
 	/** Age of the outstanding probe, or null if there is none. */
 	readonly unanswered: number | null;
+	/** The time since the last response to a probe, and since the last slow response. Null if there was none. Releases before 0.9.0 omit them. */
+	readonly silentMs?: number | null;
+	readonly sinceSlowMs?: number | null;
 	/** True if the outstanding probe's age exceeds both two heartbeat intervals and three times the p99 RTT. */
 	readonly isLate: boolean;
 	readonly isUp: boolean;
@@ -151,6 +154,16 @@ export interface LoadState {
 	readonly isUndecided: boolean;
 }
 
+/** The state of a member's disk. With --wal-dir, it covers both disks. */
+export interface DiskReport {
+	/** The free space beyond the safety margin. Negative if less than the margin is free, and null if unknown. */
+	readonly roomBytes: number | null;
+	/** True if the disk is nearly full. */
+	readonly isShort: boolean;
+	/** True if the member rejects requests because its storage does not respond. */
+	readonly isStalled: boolean;
+}
+
 /** A member's replication progress. Only the leader reports it. */
 export interface ProgressState {
 	readonly id: string;
@@ -230,6 +243,8 @@ export interface MemberState {
 	readonly usedBytes: number;
 	/** Negative if there is no quota. */
 	readonly quotaBytes: number;
+	/** Releases before 0.9.0 omit it. */
+	readonly disk?: DiskReport;
 	/** True if the v2 API accepts unauthenticated requests even though v3 authentication is enabled. Members on other releases may omit it. */
 	readonly isV2Exposed?: boolean;
 	/** Null if the member is not shedding load. Members on other releases may omit it. */
@@ -276,7 +291,7 @@ export interface MemberRow {
 	readonly isSelf: boolean;
 	/** The member's last reported state, or null if it has not reported yet. */
 	readonly state: MemberState | null;
-	/** Age of `state`. */
+	/** Age of `state`. For a stale member without a state, the time since it last responded to any member. */
 	readonly ageMs: number;
 	/** True if the member did not respond to the last poll. */
 	readonly isStale: boolean;
@@ -315,6 +330,8 @@ export interface ClusterState {
 	readonly members: readonly MemberRow[];
 	/** Sorted most important first. */
 	readonly alerts: readonly Alert[];
+	/** Alerts that the clients of a healthy cluster can cause. They follow `alerts`, and affect no exit code. Releases before 0.9.0 omit them. */
+	readonly notices?: readonly Alert[];
 	/** Sorted worst first. */
 	readonly causes: readonly SlowCause[];
 }

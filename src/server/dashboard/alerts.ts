@@ -1,21 +1,28 @@
 /**
- * Derives the cluster's alerts from the members' status reports. The list has outages first, then root causes, then their possible effects. Alerts
- * that also exist in etcd's monitoring mixin use its names and conditions, but fire without a pending period. Alerts that compare two scrapes of the
- * metrics are evaluated in the browser (src/clients/dashboard/alerts/measured-alerts.ts).
+ * The alerts of the dashboard, `top` and `doctor`, derived from the members' status reports and metrics. Alerts that also exist in etcd's monitoring
+ * mixin use its names, but fire without a pending period. alert-order.ts gives their order.
  */
 
-import { MEBIBYTE } from '../../base/bytes.ts';
-import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
+import { SLOW_RTT_MILLISECONDS } from '../../base/limits.ts';
+import { showAge } from '../../clients/status/format.ts';
+import { listOf, titleIn, titleOf } from '../../clients/status/member-title.ts';
 import type { Alert, ElectionState, LinkState, MemberRow, MemberState, SlowCause } from '../../protocol/interfaces/dashboard-state.ts';
+import type { Scrapes } from './alert-metrics.ts';
+import { inOrder } from './alert-order.ts';
 import { backupAlerts } from './backup-alerts.ts';
 import { saturatedActors } from './bottleneck-alerts.ts';
+import { certificateAlerts } from './certificate-alerts.ts';
 import type { Flood } from './floods.ts';
-import { packetLoss, refusedUpgrades } from './link-alerts.ts';
+import { brokenLinks, packetLoss, refusedUpgrades, reversedLinks } from './link-alerts.ts';
+import { membershipAlerts } from './membership-alerts.ts';
+import { metricAlerts, metricNotices } from './metric-alerts.ts';
+import { spaceAlerts } from './space-alerts.ts';
 
 export interface AlertInputs {
 	readonly members: readonly MemberRow[];
 	readonly causes: readonly SlowCause[];
 	readonly floods: readonly Flood[];
+	readonly scrapes: Scrapes;
 	/** Unix milliseconds. */
 	readonly now: number;
 }
@@ -24,54 +31,85 @@ type NameOf = (id: string) => string;
 
 /** This alert contains a client address, so it is redacted for users other than root. */
 export const CLIENT_FLOOD = 'clientFlood';
-const SLOW_MILLISECONDS = 150;
 const RTT_SAMPLES_MIN = 200;
-const SPACE_SHARE = 0.95;
+/** An alert about RTT spikes ends this long after the last one. */
+const SPIKE_AGE_MILLISECONDS_MAX = 15_000;
+/** On a lossy link, an RTT above this multiple of the last minute's median is a retransmission. */
+const TIMES_MEDIAN_RTT = 2;
+/** For this long, a shortage of CPU explains why a member with open connections sends no report. */
+const STARVED_MILLISECONDS_MAX = 10_000;
 const CHANGES_MAX = 4;
 const CHANGES_MINUTES = 15;
 const MILLISECONDS_PER_MINUTE = 60_000;
 const PLANNED_TRANSFERS: ReadonlySet<ElectionState['transfer']> = new Set(['manual', 'priority', 'latency', 'shutdown', 'removal']);
-const RENEWAL_FAILURES = 'quorate_certificate_renewal_failures';
-const RENEWALS_FAILED_MIN = 3;
-const UNUSABLE_TLS_FILE = /^quorate_certificate_file_unusable\{option="(.+)"\} 1$/;
 
-export function findAlerts({ members, causes, floods, now }: AlertInputs): readonly Alert[] {
+export function findAlerts({ members, causes: measured, floods, scrapes, now }: AlertInputs): readonly Alert[] {
 	const fresh = members.filter(({ isStale }) => !isStale);
 	const states = fresh.flatMap(({ state }) => (state === null ? [] : [state]));
-	const nameOf: NameOf = (id) => titleOf(members.find((member) => member.id === id)) ?? id;
+	const nameOf: NameOf = (id) => titleIn(members, id);
 	const namesOf = (ids: readonly string[]): string => listOf(ids.map(nameOf).sort());
-	const isReachable = (id: string): boolean => states.some(({ links }) => links.some((link) => link.id === id && link.isUp && !link.isLate));
 	// If this member is too busy to produce its own report, it cannot have processed the others' reports either.
 	const isSelfStale = members.some(({ isSelf, isStale }) => isSelf && isStale);
-	const silent = isSelfStale ? [] : members.filter(({ id, isStale }) => isStale && !isReachable(id));
+	const silent = isSelfStale ? [] : members.filter((member) => member.isStale && !isReachable(member, states));
 	const running = members.filter((member) => !silent.includes(member));
-	return [
-		// A refused upgrade makes running members appear to be down, so it precedes the outages.
+	const causes = measured.filter((cause) => !isLossSpike(cause, states));
+	const outages = [...down(members, silent), ...unreachableFromLeader(states, members, nameOf)];
+	return inOrder([
 		...refusedUpgrades(running, namesOf),
 		...membership(members, silent),
 		...leadership(states, nameOf),
-		...alarms(states, members, nameOf),
-		...down(members, silent),
-		...unreachableFromLeader(states, members, nameOf),
+		...corruption(states, nameOf),
+		...spaceAlerts(members, states),
+		...outages,
 		...unpatchedAddons(states, nameOf),
-		...unusableTlsFiles(states, nameOf),
 		...saturatedActors(running, nameOf),
 		...floods.map((flood) => floodAlert(flood, nameOf)),
 		...overloads(states, nameOf),
 		...packetLoss(running, namesOf),
 		...cpuShortage(running),
+		...stalledDisks(states, nameOf),
 		...causes.map((cause) => slowAlert(cause, nameOf, states)),
-		...space(states, nameOf),
+		...slowToReport(members, silent).filter((alert) => !causes.some(({ member, cause }) => member === alert.member && cause === 'load')),
+		...fresh.flatMap((member) => metricAlerts(member, scrapes.get(member.id) ?? [])),
 		...backupAlerts(
 			states.flatMap(({ backups }) => backups ?? []),
 			now,
 		),
 		...highRtt(states, causes, nameOf),
-		...slowToReport(members, silent).filter((alert) => !causes.some(({ member, cause }) => member === alert.member && cause === 'load')),
+		...brokenLinks(
+			members,
+			members.filter(({ id }) => !outages.some(({ member }) => member === id)),
+		),
+		...reversedLinks(members),
 		...frequentElections(states, now),
-		...renewalFailures(states, nameOf),
+		...fresh.flatMap((member) => certificateAlerts(member, scrapes.get(member.id)?.at(-1)?.samples ?? new Map(), now)),
 		...exposure(fresh),
-	];
+		...membershipAlerts(members),
+	]);
+}
+
+/** See ClusterState.notices. */
+export function findNotices({ members, scrapes }: AlertInputs): readonly Alert[] {
+	return metricNotices(
+		members.filter(({ isStale }) => !isStale),
+		scrapes,
+	);
+}
+
+/** True if a peer gets responses from the member, or if the member's CPU limit explains why they are late. */
+function isReachable({ id, state, ageMs }: MemberRow, states: readonly MemberState[]): boolean {
+	const isStarved = isThrottled(state) && ageMs < STARVED_MILLISECONDS_MAX;
+	return states.some(({ links }) => links.some((link) => link.id === id && link.isUp && (!link.isLate || isStarved)));
+}
+
+function isThrottled(state: MemberState | null): boolean {
+	return state?.isShortOfCpu === true && state.isCpuThrottled === true;
+}
+
+/** A link is judged by its last few RTTs. On a lossy link, retransmissions raise those now and then, which is not a second fault. */
+function isLossSpike({ member, cause, milliseconds }: SlowCause, states: readonly MemberState[]): boolean {
+	const link = leaderOf(states)?.links.find(({ id }) => id === member);
+	return cause === 'network' && link?.tcp?.isLossy === true && milliseconds > TIMES_MEDIAN_RTT * link.p50;
 }
 
 /** Counts the voters. `silent` lists the members whose reports are stale and that no other member can reach. */
@@ -92,7 +130,7 @@ function membership(members: readonly MemberRow[], all: readonly MemberRow[]): r
 			name: 'etcdInsufficientMembers',
 			severity: 'critical',
 			member: silent.length === 1 ? (silent[0]?.id ?? '') : '',
-			what: `Quorum is lost because ${listOf(silent.map((member) => titleOf(member) ?? ''))} ${silent.length === 1 ? 'is' : 'are'} not responding`,
+			what: `Quorum is lost because ${listOf(silent.map(titleOf))} ${silent.length === 1 ? 'is' : 'are'} not responding`,
 			cause: `${up} of ${voters} voting members are responding, and a quorum needs ${needed}. Writes are unavailable.`,
 			remedy: 'restart the failed members, or check their machines and the network',
 		},
@@ -122,23 +160,17 @@ function leadership(states: readonly MemberState[], nameOf: NameOf): readonly Al
 }
 
 /** Alarms are cluster-wide, so one member's report is enough. */
-function alarms(states: readonly MemberState[], members: readonly MemberRow[], nameOf: NameOf): readonly Alert[] {
-	return (states[0]?.alarms ?? []).map(({ kind, member }): Alert => {
-		const about = { name: kind, severity: 'critical', member } as const;
-		if (kind === 'CORRUPT') {
-			const cause = 'The cluster rejects reads and writes of keys until the alarm is disarmed.';
-			const remedy = `stop that member, move its data directory away and run quorate member replace ${nameOf(member)}; then disarm the alarm`;
-			return { ...about, what: `The store of ${nameOf(member)} differs from the other members`, cause, remedy };
-		}
-		const state = members.find(({ id }) => id === member)?.state ?? null;
-		const usage = state === null || state.quotaBytes <= 0 ? '' : ` It uses ${sizes(state)}.`;
-		return {
-			...about,
-			what: `The store of ${nameOf(member)} is full`,
-			cause: `The cluster rejects puts, but still serves reads and deletes.${usage} The alarm clears automatically once space is freed.`,
-			remedy: 'delete keys, compact the history, or raise --quota-backend-bytes',
-		};
-	});
+function corruption(states: readonly MemberState[], nameOf: NameOf): readonly Alert[] {
+	return (states[0]?.alarms ?? [])
+		.filter(({ kind }) => kind === 'CORRUPT')
+		.map(({ member }) => ({
+			name: 'CORRUPT',
+			severity: 'critical',
+			member,
+			what: `The store of ${nameOf(member)} differs from the other members`,
+			cause: 'The cluster rejects reads and writes of keys until the alarm is disarmed.',
+			remedy: `stop that member, move its data directory away and run quorate member replace ${nameOf(member)}; then disarm the alarm`,
+		}));
 }
 
 function down(members: readonly MemberRow[], silent: readonly MemberRow[]): readonly Alert[] {
@@ -147,13 +179,13 @@ function down(members: readonly MemberRow[], silent: readonly MemberRow[]): read
 	const effect =
 		spare < 0
 			? ''
-			: ` Writes continue: ${up} of ${voters} voting members are responding. ${spare === 0 ? 'If one more fails, writes stop.' : `${spare} more can fail without losing the quorum.`}`;
+			: `Writes continue: ${up} of ${voters} voting members are responding. ${spare === 0 ? 'If one more fails, writes stop.' : `${spare} more can fail without losing the quorum.`} `;
 	return silent.map((member) => ({
 		name: 'etcdMembersDown',
 		severity: 'critical',
 		member: member.id,
 		what: `${titleOf(member)} is down`,
-		cause: `${member.state === null ? 'It is not responding.' : `No response for ${Math.round(member.ageMs / MILLISECONDS_PER_SECOND)} s.`}${effect}`,
+		cause: `${effect}${titleOf(member)} has not responded for ${showAge(member.ageMs)}.`,
 		remedy: `restart it; if it does not start, run quorate doctor on its machine; if its disk is lost, run quorate member replace ${titleOf(member)}`,
 	}));
 }
@@ -167,15 +199,19 @@ function slowToReport(members: readonly MemberRow[], silent: readonly MemberRow[
 			severity: 'warning',
 			member: member.id,
 			what: `${titleOf(member)} is slow to respond`,
-			cause: `Its last status report is ${Math.round(member.ageMs / MILLISECONDS_PER_SECOND)} s old, so the data shown for it is stale.`,
+			cause: `Its last status report is ${showAge(member.ageMs)} old, so the data shown for it is stale.`,
 			remedy: 'check the CPU load of its machine',
 		}));
 }
 
-/** Checks only the leader's connections, because only those carry replication traffic. Members that are down get a separate alert. */
+/**
+ * Checks only the leader's connections, because only those carry replication traffic. Members that are down get a separate alert,
+ * as do those whose responses are late because of packet loss or a CPU limit.
+ */
 function unreachableFromLeader(states: readonly MemberState[], members: readonly MemberRow[], nameOf: NameOf): readonly Alert[] {
-	const isFresh = (id: string): boolean => members.some((member) => member.id === id && !member.isStale);
-	const lateLinks = leaderOf(states)?.links.filter(({ id, isLate }) => isLate && isFresh(id)) ?? [];
+	const isUnexplained = ({ id, isUp, tcp }: LinkState): boolean =>
+		members.some((member) => member.id === id && !member.isStale && !(isUp && (tcp?.isLossy === true || isThrottled(member.state))));
+	const lateLinks = leaderOf(states)?.links.filter((link) => link.isLate && isUnexplained(link)) ?? [];
 	return lateLinks.map(({ id, unanswered }) => ({
 		name: 'etcdMembersDown',
 		severity: 'critical',
@@ -237,13 +273,13 @@ function cpuShortage(members: readonly MemberRow[]): readonly Alert[] {
 		return [];
 	}
 	const waits = short.map((member) => `${showMs(member.state?.cpuWaitMs ?? 0)} ms on ${titleOf(member)}`);
-	const throttled = short.filter(({ state }) => state?.isCpuThrottled).map((member) => titleOf(member) ?? '');
+	const throttled = short.filter(({ state }) => state?.isCpuThrottled).map(titleOf);
 	return [
 		{
 			name: 'cpuSaturated',
 			severity: 'warning',
 			member: short.length === 1 ? (short[0]?.id ?? '') : '',
-			what: `${listOf(short.map((member) => titleOf(member) ?? ''))} ${short.length === 1 ? 'is' : 'are'} short of CPU`,
+			what: `${listOf(short.map(titleOf))} ${short.length === 1 ? 'is' : 'are'} short of CPU`,
 			cause: `Each time a thread has work, it first waits for a CPU: on average ${listOf(waits)}. The measured disk and network latencies include such waits.`,
 			remedy:
 				throttled.length > 0
@@ -291,24 +327,23 @@ function slowAlert({ member, cause, milliseconds, isBypassed }: SlowCause, nameO
 	};
 }
 
-function space(states: readonly MemberState[], nameOf: NameOf): readonly Alert[] {
-	// All members hold the same keys, so a NOSPACE alarm on any member suppresses this alert for every member.
-	const isFull = states[0]?.alarms.some(({ kind }) => kind === 'NOSPACE') === true;
+function stalledDisks(states: readonly MemberState[], nameOf: NameOf): readonly Alert[] {
 	return states
-		.filter(({ usedBytes, quotaBytes }) => quotaBytes > 0 && usedBytes >= quotaBytes * SPACE_SHARE && !isFull)
-		.map((state) => ({
-			name: 'etcdDatabaseQuotaLowSpace',
-			severity: 'critical',
-			member: state.id,
-			what: `The store of ${nameOf(state.id)} is nearly full`,
-			cause: `It uses ${sizes(state)}. At 100 % the cluster rejects puts.`,
-			remedy: 'delete keys, compact the history, or raise --quota-backend-bytes',
+		.filter(({ disk }) => disk?.isStalled)
+		.map(({ id }) => ({
+			name: 'slowDisk',
+			severity: 'warning',
+			member: id,
+			what: `The disk of ${nameOf(id)} does not respond`,
+			cause: 'The member rejects reads, writes and watches until its storage responds.',
+			remedy: 'check the kernel log of its machine, and whether the file system is frozen',
 		}));
 }
 
 /** Requires enough samples that one slow round trip, for example to a member that has just started, does not raise an alert. */
-function isPersistentlySlow({ count, p99 }: LinkState['hour']): boolean {
-	return count >= RTT_SAMPLES_MIN && p99 > SLOW_MILLISECONDS;
+function isPersistentlySlow({ p99, hour, sinceSlowMs }: LinkState): boolean {
+	const isRecent = p99 > SLOW_RTT_MILLISECONDS && (sinceSlowMs ?? 0) < SPIKE_AGE_MILLISECONDS_MAX;
+	return isRecent && hour.count >= RTT_SAMPLES_MIN && hour.p99 > SLOW_RTT_MILLISECONDS;
 }
 
 /** Skips members whose RTT already has an alert, and connections with an end that is short of CPU. */
@@ -318,7 +353,7 @@ function highRtt(states: readonly MemberState[], causes: readonly SlowCause[], n
 		causes.some(({ member, cause }) => member === id && cause !== 'disk') ||
 		[leader, states.find((each) => each.id === id)].some((end) => end?.isShortOfCpu);
 	return (leader?.links ?? [])
-		.filter(({ id, p99, hour, isLate }) => p99 > SLOW_MILLISECONDS && isPersistentlySlow(hour) && !isLate && !isReported(id))
+		.filter((link) => isPersistentlySlow(link) && !link.isLate && !isReported(link.id))
 		.map(({ id, p99 }) => ({
 			name: 'etcdMemberCommunicationSlow',
 			severity: 'warning',
@@ -353,39 +388,9 @@ function frequentElections(states: readonly MemberState[], now: number): readonl
 	];
 }
 
-function unusableTlsFiles(states: readonly MemberState[], nameOf: NameOf): readonly Alert[] {
-	return states
-		.map(({ id, metrics }) => ({ id, options: metrics.flatMap((line) => UNUSABLE_TLS_FILE.exec(line)?.[1] ?? []) }))
-		.filter(({ options }) => options.length > 0)
-		.map(({ id, options }) => ({
-			name: 'tlsFilesUnusable',
-			severity: 'critical',
-			member: id,
-			what: `${nameOf(id)} cannot use its changed ${options.join(' and ')}`,
-			cause: 'The member still uses the previous content, and would fail to restart.',
-			remedy: 'repair the file that its log names; no restart is needed',
-		}));
-}
-
-/** Tolerates a few failures, because the first attempts can happen before the other members are running. */
-function renewalFailures(states: readonly MemberState[], nameOf: NameOf): readonly Alert[] {
-	const failures = ({ metrics }: MemberState): number =>
-		Math.max(0, ...metrics.filter((line) => line.startsWith(RENEWAL_FAILURES)).map((line) => Number(line.slice(line.lastIndexOf(' ')))));
-	return states
-		.filter((state) => failures(state) >= RENEWALS_FAILED_MIN)
-		.map((state) => ({
-			name: 'certificateRenewalFails',
-			severity: 'warning',
-			member: state.id,
-			what: `${nameOf(state.id)} cannot renew its certificate`,
-			cause: `${failures(state)} attempts have failed. Once the certificate expires, clients and peers will reject this member.`,
-			remedy: 'check its log for certificate renewal errors',
-		}));
-}
-
 /** Warns if the v2 API allows anonymous access while v3 auth is enabled. etcd allows this too, but operators may not expect it. */
 function exposure(fresh: readonly MemberRow[]): readonly Alert[] {
-	const open = fresh.filter(({ state }) => state?.isV2Exposed === true).map((member) => titleOf(member) ?? '');
+	const open = fresh.filter(({ state }) => state?.isV2Exposed === true).map(titleOf);
 	if (open.length === 0) {
 		return [];
 	}
@@ -403,19 +408,6 @@ function exposure(fresh: readonly MemberRow[]): readonly Alert[] {
 
 function leaderOf(states: readonly MemberState[]): MemberState | undefined {
 	return states.filter(({ role }) => role === 'leader').toSorted((a, b) => b.term - a.term)[0];
-}
-
-function titleOf(member: MemberRow | undefined): string | null {
-	return member === undefined ? null : member.name === '' ? member.id : member.name;
-}
-
-function listOf(names: readonly string[]): string {
-	return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
-}
-
-function sizes({ usedBytes, quotaBytes }: MemberState): string {
-	const show = (bytes: number): string => (bytes / MEBIBYTE).toFixed(1);
-	return `${show(usedBytes)} of ${show(quotaBytes)} MiB (${Math.round((100 * usedBytes) / quotaBytes)} %)`;
 }
 
 function showMs(milliseconds: number): string {

@@ -4,11 +4,13 @@
  */
 
 import { parseObject } from '../../base/json.ts';
+import type { Scrape } from '../../clients/status/metric-lines.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { ClusterState, ElectionState, MemberRow, MemberState } from '../../protocol/interfaces/dashboard-state.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
 import { clusterId, list } from '../../state/members/table.ts';
-import { findAlerts } from './alerts.ts';
+import { type Scrapes, withScrape } from './alert-metrics.ts';
+import { findAlerts, findNotices } from './alerts.ts';
 import { Floods } from './floods.ts';
 import { type Pace, sleep } from './pace.ts';
 import { SlowCauses } from './slow-causes.ts';
@@ -48,6 +50,7 @@ export class ClusterStates {
 	readonly #reports = new Map<string, Report>();
 	#causes = new SlowCauses();
 	#floods = new Floods();
+	readonly #scrapes = new Map<string, readonly Scrape[]>();
 	/** Members with a request in flight. There is at most one request per member. */
 	readonly #inFlight = new Set<string>();
 	/** Members whose last request failed. */
@@ -78,6 +81,10 @@ export class ClusterStates {
 	/** The elections listed in the members' latest reports. Reports are discarded when the last dashboard closes. */
 	get elections(): readonly ElectionState[] {
 		return [...this.#reports.values()].flatMap(({ state }) => state.elections);
+	}
+
+	get scrapes(): Scrapes {
+		return this.#scrapes;
 	}
 
 	close(): void {
@@ -119,6 +126,7 @@ export class ClusterStates {
 			this.#latest = null;
 			this.#reports.clear();
 			this.#failed.clear();
+			this.#scrapes.clear();
 			this.#causes = new SlowCauses();
 			this.#floods = new Floods();
 		}
@@ -139,6 +147,7 @@ export class ClusterStates {
 			this.#reports.set(member.id, { state, at });
 			this.#causes.record(state, at);
 			this.#floods.record(state, at);
+			this.#scrapes.set(member.id, withScrape(this.#scrapes.get(member.id) ?? [], state.metrics, at));
 		}
 	}
 
@@ -157,18 +166,28 @@ export class ClusterStates {
 		const unreached = new Set([...this.#reports.values()].flatMap(({ state: { links } }) => links.filter(({ isUp }) => !isUp).map(({ id }) => id)));
 		const members = records.map((record): MemberRow => {
 			const report = this.#reports.get(record.id);
-			const ageMs = now - (report?.at ?? this.#began);
+			const waitedMs = now - (report?.at ?? this.#began);
 			const { name, peerUrls, clientUrls, learner } = record;
 			// If the last poll failed and some member reports its connection to this one as down, mark it stale at once.
 			const isDown = (report === undefined || this.#failed.has(record.id)) && unreached.has(record.id);
-			const isStale = ageMs > STALE_MILLISECONDS || isDown;
+			const isStale = waitedMs > STALE_MILLISECONDS || isDown;
+			const ageMs = isStale && report === undefined ? Math.max(waitedMs, this.#silenceOf(record.id, now)) : waitedMs;
 			return { id: record.id, name, peerUrls, clientUrls, learner, isSelf: record.id === memberId, state: report?.state ?? null, ageMs, isStale };
 		});
 		members.sort((a, b) => (a.name + a.id < b.name + b.id ? -1 : 1));
 		const at = Date.now();
 		const causes = this.#causes.find(members, (id) => this.#floods.busyOf(id));
-		const alerts = findAlerts({ members, causes, floods: this.#floods.find(members), now: at });
-		return { clusterId: this.#clusterId ?? '', at, writes, members, alerts, causes };
+		const inputs = { members, causes, floods: this.#floods.find(members), scrapes: this.#scrapes, now: at };
+		return { clusterId: this.#clusterId ?? '', at, writes, members, alerts: findAlerts(inputs), notices: findNotices(inputs), causes };
+	}
+
+	/** The time since a member last responded to any peer, or 0 if unknown. Unlike the polls, the peers' probes also run while no dashboard is open. */
+	#silenceOf(id: string, now: number): number {
+		const silences = [...this.#reports.values()].flatMap(({ state, at }) => {
+			const silentMs = state.links.find((link) => link.id === id)?.silentMs;
+			return typeof silentMs === 'number' ? [silentMs + now - at] : [];
+		});
+		return silences.length === 0 ? 0 : Math.min(...silences);
 	}
 }
 

@@ -34,7 +34,7 @@ export function eventStreams(states: ClusterStates, worker: ApiWorker, freshness
 	const tables = new AuthTableCache();
 	const pages = new Set<ServerResponse>();
 	const whole = new StateEvents((state) => state);
-	const redacted = new StateEvents(redact);
+	const redacted = new StateEvents((state) => redact(state, states.scrapes));
 	const eventsFor = (identity: Identity): StateEvents => {
 		const code = worker.reader.read((view) => checkRoot(tables.of(view), identity));
 		return code === CODES.ok.code && freshness.isKnown ? whole : redacted;

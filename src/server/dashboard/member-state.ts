@@ -189,6 +189,7 @@ export class OwnState {
 			fileBytes,
 			usedBytes,
 			quotaBytes,
+			disk: { roomBytes: worker.disk.roomBytes, isShort: worker.disk.isShort, isStalled: worker.disk.isStalled },
 			overload: activity.overload,
 			addonRemedy: this.#ports.addonRemedy,
 			cpuWaitMs,
@@ -252,7 +253,7 @@ interface ReportInputs extends LoadReport {
 }
 
 function toLink(
-	{ id, current, recent, hour, unanswered, isUp, lastError, losses, reverse, clone, tcp }: LatencyStats,
+	{ id, current, recent, hour, unanswered, silentMs = null, sinceSlowMs = null, isUp, lastError, losses, reverse, clone, tcp }: LatencyStats,
 	heartbeatMs: number,
 ): LinkState {
 	const timeout = Math.min(LATE_RTT_FACTOR * recent.p99, Math.max(LATE_MILLISECONDS, LATE_RTT_FACTOR_FAR * recent.p99));
@@ -264,6 +265,8 @@ function toLink(
 		...recent,
 		hour,
 		unanswered,
+		silentMs,
+		sinceSlowMs,
 		isLate,
 		isUp,
 		lastError,

@@ -3,7 +3,9 @@
  * Slow requests, busy clients, backups and migrations reveal keys, addresses and locations, and their own routes require root too.
  */
 import type { Alert, ClusterState, MemberState } from '../../protocol/interfaces/dashboard-state.ts';
-import { CLIENT_FLOOD, findAlerts } from './alerts.ts';
+import type { Scrapes } from './alert-metrics.ts';
+import { inOrder } from './alert-order.ts';
+import { CLIENT_FLOOD, findAlerts, findNotices } from './alerts.ts';
 
 const SHOWN_FIELDS = [
 	'id',
@@ -22,6 +24,7 @@ const SHOWN_FIELDS = [
 	'fileBytes',
 	'usedBytes',
 	'quotaBytes',
+	'disk',
 	'isV2Exposed',
 	'overload',
 	'cpuWaitMs',
@@ -38,13 +41,12 @@ const SHOWN_FIELDS = [
 	'metrics',
 ] as const;
 
-export function redact({ clusterId, at, writes, members: rows, alerts, causes }: ClusterState): ClusterState {
+export function redact({ clusterId, at, writes, members: rows, alerts, causes }: ClusterState, scrapes: Scrapes): ClusterState {
 	const members = rows.map((row) => (row.state === null ? row : { ...row, state: redactMember(row.state) }));
 	// An alert quotes the fields from which it was derived, so the alerts are derived again from the fields that remain.
-	const shown = findAlerts({ members, causes, floods: [], now: at });
+	const inputs = { members, causes, floods: [], scrapes, now: at };
 	const floods = alerts.filter(({ name }) => name === CLIENT_FLOOD).map(redactFlood);
-	const rankOf = (alert: Alert): number => alerts.findIndex(({ name }) => name === alert.name);
-	return { clusterId, at, writes, members, causes, alerts: [...shown, ...floods].sort((a, b) => rankOf(a) - rankOf(b)) };
+	return { clusterId, at, writes, members, causes, alerts: inOrder([...findAlerts(inputs), ...floods]), notices: findNotices(inputs) };
 }
 
 function redactMember(state: MemberState): MemberState {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LinkState, MemberRow, MemberState, SlowCause } from '../../../src/protocol/interfaces/dashboard-state.ts';
+import { withScrape } from '../../../src/server/dashboard/alert-metrics.ts';
 import { findAlerts } from '../../../src/server/dashboard/alerts.ts';
 
 const NOW = 1_000_000_000;
@@ -51,7 +52,9 @@ function row(id: string, state: Partial<MemberState> = {}, more: Partial<MemberR
 }
 
 function find(members: readonly MemberRow[], causes: readonly SlowCause[] = []) {
-	return findAlerts({ members, causes, floods: [], now: NOW });
+	const scrapes = new Map(members.map(({ id, state }) => [id, withScrape([], state?.metrics ?? [], 0)]));
+	// Many of these clusters have two members for brevity.
+	return findAlerts({ members, causes, floods: [], scrapes, now: NOW }).filter(({ name }) => name !== 'noReserve');
 }
 
 function namesOf(members: readonly MemberRow[]): readonly string[] {
@@ -176,4 +179,44 @@ test('dashboard alerts: packet loss names the link, or the member that all lossy
 test('dashboard alerts: packet loss gives the command for a lower RTO only where it is needed', () => {
 	const hasCommand = (hasLowRto: boolean) => find([row('a', { links: [lossyLink('b', hasLowRto)] }), row('b')])[0]?.remedy.includes('rto_min');
 	assert.deepEqual([hasCommand(false), hasCommand(true)], [true, false]);
+});
+
+const ALARMS = [{ kind: 'NOSPACE', member: 'b' } as const];
+
+function diskOf(roomMebibytes: number): Partial<MemberState> {
+	return { disk: { roomBytes: roomMebibytes * 2 ** 20, isShort: roomMebibytes < 2, isStalled: false } };
+}
+
+test('dashboard alerts: a short disk is named, with the space to free', () => {
+	const [alert] = find([row('a', diskOf(500)), row('b', diskOf(-68)), row('c', diskOf(500))]);
+	assert.deepEqual([alert?.name, alert?.what], ['littleDisk', 'The disk of mb is nearly full']);
+	assert.match(alert?.remedy ?? '', /^free at least 100 MiB on that disk/);
+});
+
+test('dashboard alerts: NOSPACE is worded by its cause', () => {
+	const titles = (usedBytes: number, ...disks: readonly Partial<MemberState>[]) =>
+		find(disks.map((disk, i) => row('abc'.charAt(i), { alarms: ALARMS, usedBytes, ...disk })))
+			.filter(({ name }) => name === 'NOSPACE')
+			.map(({ what }) => what);
+	const [free, short] = [diskOf(500), diskOf(-1)];
+	assert.deepEqual(titles(1, free, short, short), ['The disks of mb and mc are nearly full']);
+	assert.deepEqual(titles(99, free, free, short), ['The store of mb is full']);
+	assert.deepEqual(titles(99, free, short, short), ['The disks of mb and mc are nearly full', 'The store of mb is full']);
+	assert.deepEqual(titles(1, free, free, short), ['The NOSPACE alarm of mb is still active']);
+	assert.deepEqual(titles(1, {}, {}, {}), ['The disk of mb is nearly full'], 'members that do not report their disks');
+});
+
+test('dashboard alerts: RTT spikes that have ended are not reported for the rest of the minute', () => {
+	const names = (sinceSlowMs: number) =>
+		namesOf([row('a', { role: 'leader', links: [{ ...LINK, p99: 200, hour: OFTEN_SLOW, sinceSlowMs }] }), row('b')]);
+	assert.deepEqual([names(1_000), names(20_000)], [['etcdMemberCommunicationSlow'], []]);
+});
+
+test('dashboard alerts: a throttled member whose responses are late is short of CPU, and not down', () => {
+	const leader = row('a', { role: 'leader', links: [{ ...LINK, isLate: true }] });
+	const first = (more: Partial<MemberRow>) => namesOf([leader, row('b', { isShortOfCpu: true, isCpuThrottled: true }, more), row('c')])[0];
+	assert.deepEqual(
+		[first({}), first({ isStale: true, ageMs: 3_000 }), first({ isStale: true, ageMs: 30_000 })],
+		['cpuSaturated', 'cpuSaturated', 'etcdMembersDown'],
+	);
 });

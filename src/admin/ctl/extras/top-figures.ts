@@ -160,7 +160,7 @@ export function failIfCritical({ alerts }: Pick<ClusterState, 'alerts'>): void {
 	}
 }
 
-export function problemsOf({ members, causes, alerts }: ClusterState): readonly string[] {
+export function problemsOf({ members, causes, alerts, notices = [] }: ClusterState): readonly string[] {
 	const waits = causes
 		.filter(({ isBypassed }) => isBypassed !== true)
 		.map(({ member, cause, milliseconds }) =>
@@ -168,7 +168,7 @@ export function problemsOf({ members, causes, alerts }: ClusterState): readonly 
 				? `the disk of ${titleIn(members, member)} is delaying writes: ${milliseconds.toFixed(0)} ms per fsync`
 				: `the ${cause === 'load' ? 'load on' : 'network to'} ${titleIn(members, member)} is delaying writes: ${milliseconds.toFixed(0)} ms RTT`,
 		);
-	return [...alerts.map(({ what, remedy, cause }) => `${what}: ${remedy}. ${cause}`.trim()), ...waits];
+	return [...[...alerts, ...notices].map(({ what, remedy, cause }) => `${what}: ${remedy}. ${cause}`.trim()), ...waits];
 }
 
 function memberOf(member: MemberRow, leader: MemberRow | null, scrapes: ReadonlyMap<string, readonly Scrape[]>): TopMember {

@@ -1,14 +1,17 @@
 /** Runs `doctor` against a running cluster: collects the cluster state and each member's facts (member/facts.ts), and compares store hashes. */
 import { reasonOf } from '../../../base/reason.ts';
 import { titleOf } from '../../../clients/status/member-title.ts';
+import type { StreamState } from '../../../clients/status/stream-state.ts';
 import type { ClusterEvent, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { type Checked, checked, combined, type Diagnosis, type Finding, notChecked } from '../finding.ts';
-import { judgeAddon } from '../member/addon.ts';
+import { hasFailedCalls } from '../../../server/dashboard/metric-alerts.ts';
+import { type Checked, checked, combined, type Diagnosis, type Finding, notChecked, PASSED } from '../finding.ts';
+import { uncheckedAddon } from '../member/addon.ts';
 import { FACTS_PATH, readFacts } from '../member/facts.ts';
 import { judgeMember, uncheckedMachine } from '../member/rules.ts';
+import { mergeFindings, withCurrentAlerts } from './current-alerts.ts';
 import { judgeAlerts, MEMBER_DOWN } from './reachability.ts';
 import { awaitReports, type Reports } from './reports.ts';
-import { type FactsReport, judgeCluster, judgeDifferences, judgeFsyncLatency, uncheckedOptions, uncheckedStatus } from './rules.ts';
+import { alertToFinding, type FactsReport, judgeAddresses, judgeDifferences, judgeFsyncLatency, uncheckedOptions, uncheckedStatus } from './rules.ts';
 import { judgeSecurity, uncheckedSecurity } from './security.ts';
 import { withStarvedMembers } from './starved.ts';
 import { compareStores, type Hash } from './stores.ts';
@@ -33,7 +36,9 @@ const UNAVAILABLE = 503;
 const REFUSED: readonly number[] = [401, 403];
 
 export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
-	const { state: reported, samples } = await watch(ports);
+	const watched = await watch(ports);
+	const { samples } = watched;
+	const reported = withCurrentAlerts(watched);
 	const atEndpoints = await Promise.all(ports.endpoints.map((url) => queryEndpoint(url, reported, ports)));
 	const given = atEndpoints.flatMap(({ report }) => report ?? []);
 	const state = withNames(reported, given);
@@ -47,22 +52,22 @@ export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
 		return url === undefined ? [] : [[id, url] as const];
 	});
 	const alerts = judgeAlerts({ state, responding: new Set(responding.map(({ id }) => id)), own: results.flatMap(({ own }) => own ?? []) });
-	return {
-		seen: `${members.length} ${members.length === 1 ? 'member' : 'members'}`,
-		...combined(
-			checked(withStarvedMembers([...alerts, ...judgeCluster(state)], members, facts)),
-			...members.map(judgeAddon),
-			...members.map(uncheckedStatus),
-			judgeFsyncLatency(state, samples),
-			...atEndpoints,
-			...results,
-			checked(facts.flatMap((each) => judgeMember(each, Date.now()))),
-			...facts.map(({ name, machine }) => uncheckedMachine(name, machine)),
-			{ findings: [...judgeSecurity(facts)], unseen: uncheckedSecurity(facts) },
-			{ findings: [...judgeDifferences(reports)], unseen: uncheckedOptions(facts) },
-			await compareStores({ state, samples }, new Map(urls), ports.hash),
-		),
-	};
+	const own = combined(
+		checked(judgeAddresses(members)),
+		...members.map(uncheckedAddon),
+		...members.map(uncheckedStatus),
+		{ ...PASSED, notices: (state.notices ?? []).map((notice) => alertToFinding(notice, members)) },
+		judgeFsyncLatency(state, samples),
+		...atEndpoints,
+		...results,
+		checked(facts.flatMap((each) => judgeMember(each, Date.now()))),
+		...facts.map(({ name, machine }) => uncheckedMachine(name, machine)),
+		{ findings: [...judgeSecurity(facts)], unseen: uncheckedSecurity(facts) },
+		{ findings: [...judgeDifferences(reports)], unseen: uncheckedOptions(facts) },
+		await compareStores({ state, samples }, new Map(urls), ports.hash),
+	);
+	const findings = withStarvedMembers(mergeFindings(alerts, own.findings), members, facts);
+	return { seen: `${members.length} ${members.length === 1 ? 'member' : 'members'}`, ...own, findings };
 }
 
 /** Fetches the facts at one of --endpoints. The URLs that members advertise are left to `queryMember`, which reports their failures. */
@@ -117,11 +122,16 @@ async function queryEvenIfDown(member: MemberRow, state: ClusterState, given: re
 
 /** Follows the event stream until every reachable member has reported its state. */
 export async function watch({ events }: Pick<ClusterPorts, 'events'>): Promise<Reports> {
-	const reports = await awaitReports(events(), EVENTS_MIN);
+	const reports = await awaitReports(events(), EVENTS_MIN, isUndecided);
 	if (reports === null) {
 		throw new Error('the member closed the connection');
 	}
 	return reports;
+}
+
+/** True if requests have failed, but too few for an alert so far. */
+function isUndecided({ state, scrapes }: StreamState): boolean {
+	return state?.alerts.length === 0 && [...scrapes.values()].some(hasFailedCalls);
 }
 
 interface MemberResult extends Checked {

@@ -5,10 +5,9 @@
 
 import { titleOf } from '../../../clients/status/member-title.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
+import { connectionRemedy, refusalAt } from '../../../server/dashboard/link-alerts.ts';
 import { type Finding, listOf } from '../finding.ts';
-import { isAddonAlert } from '../member/addon.ts';
-import { isLossSpike } from './loss-spikes.ts';
-import { alertToFinding, connectionRemedy, refusalAt } from './rules.ts';
+import { alertToFinding } from './rules.ts';
 
 export const MEMBER_DOWN = 'etcdMembersDown';
 const TOO_FEW = 'etcdInsufficientMembers';
@@ -29,9 +28,7 @@ interface FailedDial {
 
 /** Converts the alerts to findings. A "down" member that responds on its client port is reported as unreachable instead. */
 export function judgeAlerts({ state, responding, own }: Reachability): readonly Finding[] {
-	const { members } = state;
-	// judgeTlsFiles reports each unusable file with its reason.
-	const alerts = state.alerts.filter((alert) => !isAddonAlert(alert) && alert.name !== 'tlsFilesUnusable' && !isLossSpike(alert, state));
+	const { members, alerts } = state;
 	const reporting = [...members.filter(({ id, isStale }) => !isStale && !own.some((row) => row.id === id)), ...own];
 	const down = new Set(alerts.filter(({ name }) => name === MEMBER_DOWN).map(({ member }) => member));
 	const cutOff = members.filter(({ id, isStale }) => down.has(id) && responding.has(id) && (isStale || failedDials(id, reporting).length > 0));

@@ -12,14 +12,18 @@ const EVENTS_MAX = 8;
 /** A saturated member is slow to report, and its diagnosis needs reports that are five seconds apart. */
 const UNDECIDED_EVENTS_MAX = 15;
 
-/** Returns null if the stream ends without an event. */
-export async function awaitReports(events: AsyncIterable<ClusterEvent>, eventsMin = 1): Promise<Reports | null> {
+/** Returns null if the stream ends without an event. While `needsMore` returns true, more events are read, up to EVENTS_MAX. */
+export async function awaitReports(
+	events: AsyncIterable<ClusterEvent>,
+	eventsMin = 1,
+	needsMore: (received: StreamState) => boolean = () => false,
+): Promise<Reports | null> {
 	let received = EMPTY_STREAM_STATE;
 	let count = 0;
 	for await (const event of events) {
 		received = withEvent(received, event, performance.now());
 		count += 1;
-		const isReported = count >= EVENTS_MAX || (count >= eventsMin && isComplete(event));
+		const isReported = count >= EVENTS_MAX || (count >= eventsMin && isComplete(event) && !needsMore(received));
 		const awaitsLoad = eventsMin > 1 && count < UNDECIDED_EVENTS_MAX && isLoadUndecided(event);
 		if (isReported && !awaitsLoad) {
 			break;

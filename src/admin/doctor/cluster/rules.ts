@@ -1,16 +1,14 @@
-/** The `doctor` rules for the whole cluster: differences between members, and connectivity. Per-member rules are in member/rules.ts. */
+/** The cluster-wide rules that only `doctor` has: differences between the members' facts, their addresses, and their disks since startup. Per-member rules are in member/rules.ts. */
 
 import { ELECTION_MARGIN, FSYNCS_PER_ELECTION } from '../../../base/election-factors.ts';
 import { showMs } from '../../../clients/status/format.ts';
+import { describeGroups, groupsOf } from '../../../clients/status/groups.ts';
 import { titleOf } from '../../../clients/status/member-title.ts';
 import { quantileMs, type Scrape, totalOf } from '../../../clients/status/metric-lines.ts';
-import { placementOf } from '../../../clients/status/placement.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { updateCommandFor } from '../../../state/members/moved.ts';
 import { type Checked, checked, combined, type Finding, listOf, notChecked, PASSED, type Unchecked } from '../finding.ts';
 import { effectOfMismatch, UNREPORTED } from '../member/compared-options.ts';
 import type { MemberFacts } from '../member/facts.ts';
-import { describeGroups, groupsOf } from './groups.ts';
 
 /** A member's facts (member/facts.ts), with the local times at which the request was sent and the response was received. */
 export interface FactsReport {
@@ -25,164 +23,15 @@ const FSYNC_METRIC = 'etcd_disk_wal_fsync_duration_seconds';
 const NO_SCRAPE: Scrape = { at: 0, samples: new Map() };
 /** With fewer samples, the 99th percentile is meaningless, and the median is checked instead. */
 const FSYNC_SAMPLES_MIN = 500;
+/** The disk counts as repaired if this many fsyncs were observed during the examination, and all were fast. */
+const REPAIRED_FSYNCS_MIN = 20;
 const CLOCKS_MILLISECONDS = 2_000;
-const ENTRIES_BEHIND_MAX = 10_000;
 const LOOPBACK = /^(localhost|127\.|\[?::1\]?$)/;
 const NO_HOST = /^(0\.0\.0\.0|\[::\])$/;
 
 export function alertToFinding({ name, severity, member, what, cause, remedy }: Alert, members: readonly MemberRow[]): Finding {
 	const about = members.find(({ id }) => id === member);
 	return { name, severity, where: about === undefined ? '' : titleOf(about), what, why: cause, remedy };
-}
-
-/** Returns a sentence, with a leading space, about the last connection that the member's peer port rejected. Returns '' if there was none. */
-export function refusalAt(member: MemberRow): string {
-	const refusal = member.state?.lastRefusal;
-	return refusal === undefined ? '' : ` The peer port of ${titleOf(member)} last refused ${refusal}.`;
-}
-
-/** The remedy for a peer port that other members cannot connect to. */
-export function connectionRemedy(member: MemberRow): string {
-	const name = titleOf(member);
-	return member.state?.lastRefusal === undefined
-		? `check the firewall and --listen-peer-urls on ${name}. For a TLS error or a closed connection, check the peer certificates and CAs, and search the log of ${name} for "rejected connection on peer endpoint"`
-		: `replace the rejected peer certificate with one that is valid for the source address of the connecting member, or correct --peer-trusted-ca-file and --peer-crl-file on ${name}`;
-}
-
-export function judgeCluster(state: ClusterState): readonly Finding[] {
-	const { members, alerts } = state;
-	const reached = members.filter(({ id }) => !alerts.some(({ name, member }) => name === 'etcdMembersDown' && member === id));
-	return [
-		...twoVoters(members),
-		...versions(members),
-		...brokenLinks(members, reached),
-		...reversedLinks(members),
-		...clones(members),
-		...laggingMembers(members),
-		...addresses(members),
-		...zeroPriorities(state),
-	];
-}
-
-function* zeroPriorities(state: ClusterState): Iterable<Finding> {
-	const voters = placementOf(state)?.members.filter(({ isLearner }) => !isLearner) ?? [];
-	if (voters.length > 1 && voters.every(({ priority }) => priority === 0)) {
-		yield {
-			name: 'prioritiesZero',
-			severity: 'warning',
-			where: '',
-			what: 'Every voter has --leader-priority 0',
-			why: 'Priority 0 keeps leadership away from a member only if another voter has a higher priority, so any of these members can lead.',
-			remedy: 'raise --leader-priority on the members that should lead, and restart them one at a time',
-		};
-	}
-}
-
-function* twoVoters(members: readonly MemberRow[]): Iterable<Finding> {
-	if (members.filter(({ learner }) => !learner).length === 2) {
-		yield {
-			name: 'noReserve',
-			severity: 'warning',
-			where: '',
-			what: 'The cluster has two voting members',
-			why: 'If either fails, the cluster cannot accept writes. Two voters are less available than one.',
-			remedy: 'add a third member: quorate ctl member add NAME --peer-urls URL',
-		};
-	}
-}
-
-function* versions(members: readonly MemberRow[]): Iterable<Finding> {
-	const groups = groupsOf(members.map((member) => ({ name: titleOf(member), value: member.state?.version })));
-	if (groups.length > 1) {
-		yield {
-			name: 'versionsDiffer',
-			severity: 'warning',
-			where: '',
-			what: 'The members run different versions',
-			why: `${describeGroups(groups)}. They are compatible, but features of the newer version may be unavailable.`,
-			remedy: 'finish the upgrade, one member at a time',
-		};
-	}
-}
-
-/** Finds broken peer connections. Skips members that are down or that the leader cannot reach, because they already have an alert. */
-function* brokenLinks(members: readonly MemberRow[], reached: readonly MemberRow[]): Iterable<Finding> {
-	const fresh = members.filter(({ isStale, state }) => !isStale && state !== null);
-	for (const from of fresh.filter(({ state }) => state?.role !== 'leader')) {
-		for (const { id, isUp, lastError } of from.state?.links ?? []) {
-			const to = fresh.find((member) => member.id === id);
-			if (!isUp && to !== undefined && reached.includes(to)) {
-				yield {
-					name: 'oneWay',
-					severity: 'warning',
-					where: titleOf(from),
-					what: `${titleOf(from)} cannot reach ${titleOf(to)} at ${listOf(to.peerUrls)}`,
-					why: `Both are running, but if one becomes the leader, the other may be unable to follow it.${lastError ? ` Last error: ${lastError}.` : ''}${refusalAt(to)}`,
-					remedy: connectionRemedy(to),
-				};
-			}
-		}
-	}
-}
-
-/** Finds members that take part only through connections that they open themselves. */
-function* reversedLinks(members: readonly MemberRow[]): Iterable<Finding> {
-	for (const to of members) {
-		const failed = members.flatMap((from) => {
-			const reverse = from.isStale ? undefined : from.state?.links.find(({ id }) => id === to.id)?.reverse;
-			return reverse === undefined ? [] : [{ from: titleOf(from), ...reverse }];
-		});
-		const [first] = failed;
-		if (first !== undefined) {
-			const name = titleOf(to);
-			const update = updateCommandFor({ id: to.id, urls: to.peerUrls }, first.advertised);
-			yield {
-				name: 'oneWay',
-				severity: 'warning',
-				where: name,
-				what: `${listOf(failed.map(({ from }) => from))} cannot reach ${name} at ${listOf(to.peerUrls)}`,
-				why: `${name} takes part through connections that it opens itself, but two such members cannot reach each other. Last error on ${first.from}: ${first.dialError}.${refusalAt(to)}`,
-				remedy: update === null ? connectionRemedy(to) : `${name} advertises another peer URL. If it has moved, run: ${update}`,
-			};
-		}
-	}
-}
-
-function* clones(members: readonly MemberRow[]): Iterable<Finding> {
-	const links = members.flatMap(({ isStale, state }) => (isStale ? [] : (state?.links ?? [])));
-	for (const member of members) {
-		const reports = links.flatMap(({ id, clone }) => (id === member.id && clone !== undefined ? [clone] : []));
-		const [latest] = reports.sort((a, b) => a.ageMilliseconds - b.ageMilliseconds);
-		if (latest !== undefined) {
-			const name = titleOf(member);
-			yield {
-				name: 'cloneRejected',
-				severity: 'warning',
-				where: name,
-				what: `A clone of ${name} at ${latest.remote || 'a Unix socket'} was rejected ${Math.round(latest.ageMilliseconds / 1_000)} s ago`,
-				why: `A second process ran on a copy of its data directory. A new copy that starts while ${name} is unreachable could split the cluster. This warning lasts an hour.`,
-				remedy: "stop and disable the clone's service, and remove the data directory from any machine image that contains it",
-			};
-		}
-	}
-}
-
-function* laggingMembers(members: readonly MemberRow[]): Iterable<Finding> {
-	const leader = members.find(({ state, isStale }) => !isStale && state?.role === 'leader')?.state;
-	for (const { id, match, isActive } of leader?.progress ?? []) {
-		const member = members.find((each) => each.id === id);
-		const entries = (leader?.lastIndex ?? 0) - match;
-		if (member !== undefined && isActive && entries > ENTRIES_BEHIND_MAX) {
-			yield {
-				name: 'behind',
-				severity: 'warning',
-				where: titleOf(member),
-				what: `${titleOf(member)} is ${entries} entries behind the leader`,
-				why: 'Until it catches up, it does not count toward the quorum for new writes, and its serializable reads are stale.',
-				remedy: 'wait and run doctor again; if the lag does not shrink, check the disk and network of that member',
-			};
-		}
-	}
 }
 
 /** Most alerts and rules need the member's status report. A stale report has an alert of its own. */
@@ -208,28 +57,31 @@ export function judgeFsyncLatency({ members, alerts }: ClusterState, samples: Re
 		if (milliseconds === null) {
 			return notChecked(where, 'its disk latency was not checked, because it has reported no fsync since it started');
 		}
-		if (milliseconds * FSYNCS_PER_ELECTION * ELECTION_MARGIN <= state.electionMs / 2) {
+		const isFast = (latency: number | null): boolean => latency !== null && latency * FSYNCS_PER_ELECTION * ELECTION_MARGIN <= state.electionMs / 2;
+		if (isFast(milliseconds)) {
 			return PASSED;
 		}
 		if (state.isShortOfCpu) {
 			return notChecked(where, 'its disk latency cannot be measured while it is short of CPU');
 		}
-		return checked([
-			{
-				name: 'slowDisk',
-				severity: 'warning',
-				where,
-				what: `The disk of ${where} is ${hasMany ? 'intermittently ' : ''}slow`,
-				why: `Its ${hasMany ? 'p99' : 'median'} fsync latency since startup is ${showMs(milliseconds)} ms; aim for 10 ms or less. The election timeout is ${state.electionMs} ms.`,
-				remedy: 'move the data directory to a dedicated or faster disk, or raise --election-timeout on all members',
-			},
-		]);
+		const finding: Finding = {
+			name: 'slowDisk',
+			severity: 'warning',
+			where,
+			what: `The disk of ${where} is ${hasMany ? 'intermittently ' : ''}slow`,
+			why: `Its ${hasMany ? 'p99' : 'median'} fsync latency since startup is ${showMs(milliseconds)} ms; aim for 10 ms or less. The election timeout is ${state.electionMs} ms.`,
+			remedy: 'move the data directory to a dedicated or faster disk, or raise --election-timeout on all members',
+		};
+		const first = samples.get(id)?.[0] ?? last;
+		const observed = totalOf(last.samples, `${FSYNC_METRIC}_count`) - totalOf(first.samples, `${FSYNC_METRIC}_count`);
+		const isRepaired = observed >= REPAIRED_FSYNCS_MIN && isFast(quantileMs([first, last], { name: FSYNC_METRIC }, 1));
+		return isRepaired ? { ...PASSED, notices: [{ ...finding, what: `The disk of ${where} was slow earlier` }] } : checked([finding]);
 	});
 	return combined(...results);
 }
 
 /** Loopback URLs are a problem only if the members run on more than one machine. */
-function* addresses(members: readonly MemberRow[]): Iterable<Finding> {
+export function* judgeAddresses(members: readonly MemberRow[]): Iterable<Finding> {
 	const isSpread = members.some(({ peerUrls }) => peerUrls.some((url) => !LOOPBACK.test(hostOf(url))));
 	for (const member of members) {
 		const wrong = member.clientUrls.filter((url) => NO_HOST.test(hostOf(url)) || (isSpread && LOOPBACK.test(hostOf(url))));

@@ -13,7 +13,7 @@ const STARVED_MILLISECONDS = 10;
 const CPU_SATURATED = 'cpuSaturated';
 const CONNECTION_FINDINGS: readonly string[] = ['peerUnreachable', 'oneWay'];
 
-/** Adds a finding for each starved member. The findings about its connections stay, because the network may have a fault too. */
+/** Puts a finding for each starved member first. The findings about its connections stay, because the network may have a fault too. */
 export function withStarvedMembers(findings: readonly Finding[], members: readonly MemberRow[], facts: readonly MemberFacts[]): readonly Finding[] {
 	const starved = members.flatMap((member) => {
 		const waitMs = facts.find(({ id }) => id === member.id)?.cpuWaitMs ?? 0;

@@ -16,20 +16,13 @@ export function judgeInstallation(): Checked {
 	return checked([{ name: NAME, severity: 'critical', where: '', what, why, remedy: addonRemedy() }]);
 }
 
-/** Uses the member's report, not the alert of the same name, which a queried member of an earlier release does not raise. */
-export function judgeAddon({ id, name, state }: MemberRow): Checked {
-	const where = name || id;
-	if (state === null || state.addonRemedy === null) {
-		return PASSED;
-	}
-	if (state.addonRemedy === undefined) {
-		return notChecked(where, 'its version does not report whether it runs the patched LMDB addon: upgrade it');
-	}
-	const remedy = `on its machine, ${state.addonRemedy}, and restart it`;
-	return checked([{ name: NAME, severity: 'critical', where, what: `${where} runs without the patched LMDB addon`, why: RISK, remedy }]);
+/** A member that runs without the addon raises an alert. */
+export function uncheckedAddon({ id, name, state }: MemberRow): Checked {
+	return state !== null && state.addonRemedy === undefined
+		? notChecked(name || id, 'its version does not report whether it runs the patched LMDB addon: upgrade it')
+		: PASSED;
 }
 
-/** `judgeAddon` replaces this alert. */
 export function isAddonAlert({ name }: { readonly name: string }): boolean {
 	return name === NAME;
 }

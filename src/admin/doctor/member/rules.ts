@@ -2,6 +2,7 @@
 
 import { MILLISECONDS_PER_DAY } from '../../../base/duration.ts';
 import { showBytes } from '../../../clients/status/format.ts';
+import { describeExpiry } from '../../../server/dashboard/certificate-alerts.ts';
 import { type Checked, type Finding, listOf, notChecked, PASSED } from '../finding.ts';
 import type { CertificateFacts, DiskFacts, MachineFacts, MemberFacts, SecurityFacts } from './facts.ts';
 
@@ -23,7 +24,6 @@ const DESCRIPTORS_SHARE = 0.8;
 const MEMORY_SHARE = 0.85;
 /** Less swap than this is not reported, because many machines swap out a few idle pages. */
 const SWAPPED_BYTES = 16 * 2 ** 20;
-const CERTIFICATE_DAYS = 30;
 const CERTIFICATE_DAYS_CRITICAL = 7;
 
 /** `now` is the Unix time in milliseconds against which certificates are checked. */
@@ -181,7 +181,11 @@ function judgeFileSystem(where: string, { path, fileSystem }: DiskFacts): readon
 }
 
 function judgeFreeSpace(where: string, { path, roomBytes: freeBytes, quotaBytes }: DiskFacts): readonly Finding[] {
-	const about = { name: 'littleDisk', where, remedy: 'free space on that disk, or lower --quota-backend-bytes' } as const;
+	const about = {
+		name: 'littleDisk',
+		where,
+		remedy: 'free space on that disk, or enlarge it. If the store will stay small, set --quota-backend-bytes to a size that fits',
+	} as const;
 	if (freeBytes <= 0) {
 		const why = 'This member exits when the disk is full. After a deletion that did not fit, it exits at every start until there is space for it.';
 		const remedy = 'free space on that disk, enlarge it, or move the data directory to a larger one';
@@ -198,6 +202,7 @@ export function* judgeCertificates(where: string, certificates: readonly Certifi
 	for (const { use, file, notBefore, notAfter, isSelfSigned, unnamedHosts, isForClients } of certificates) {
 		const audience = use === 'client' ? 'clients' : 'peers';
 		const days = Math.floor((notAfter - now) / MILLISECONDS_PER_DAY);
+		const expiry = describeExpiry({ notAfter, now });
 		if (notBefore > now) {
 			yield {
 				name: 'certificateNotValidYet',
@@ -207,14 +212,13 @@ export function* judgeCertificates(where: string, certificates: readonly Certifi
 				why: `${file} is valid from ${new Date(notBefore).toISOString()}.`,
 				remedy: 'check the clock of that machine; if it is correct, issue a new certificate',
 			};
-		} else if (days < CERTIFICATE_DAYS) {
+		} else if (expiry !== null) {
 			const until = `${file} is valid until ${new Date(notAfter).toISOString()}.`;
-			const isExpired = notAfter <= now;
 			yield {
 				name: 'certificateExpires',
 				severity: days < CERTIFICATE_DAYS_CRITICAL && !isSelfSigned ? 'critical' : 'warning',
 				where,
-				what: isExpired ? `The certificate for ${audience} has expired` : `The certificate for ${audience} expires in ${days} days`,
+				what: `The certificate for ${audience} ${expiry}`,
 				why: `${until} After that, ${audience} reject the connection.`,
 				remedy: isSelfSigned ? 'restart the member, which generates a new certificate' : 'renew it: quorate pki renew NAME; no restart is needed',
 			};

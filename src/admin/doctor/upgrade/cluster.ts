@@ -1,14 +1,16 @@
 /** `upgrade --check` for a running cluster: checks the members' versions and flags, and whether the cluster tolerates a rolling restart. */
+
 import { orNull, reasonOf } from '../../../base/reason.ts';
 import { PROTOCOL_VERSION, QUORATE_VERSION, releaseOf } from '../../../base/version.ts';
 import { titleOf } from '../../../clients/status/member-title.ts';
 import { readFlags } from '../../../config/read-flags.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { COMPRESSION_VERSION } from '../../../protocol/versions/data-format.ts';
+import { withCurrentAlerts } from '../cluster/current-alerts.ts';
 import { type ClusterPorts, explainStatus, isReportedDown, watch } from '../cluster/examine.ts';
 import { alertToFinding, uncheckedStatus } from '../cluster/rules.ts';
 import { type Checked, checked, combined, type Diagnosis, type Finding, notChecked, PASSED } from '../finding.ts';
-import { isAddonAlert, judgeAddon, judgeInstallation } from '../member/addon.ts';
+import { isAddonAlert, judgeInstallation } from '../member/addon.ts';
 import { compareVersions, judgePause, judgeVersions, ROLLBACK_NOTE, upgradeSteps } from './rules.ts';
 
 const FIRST_WITH_METRICS = '0.2.0';
@@ -32,7 +34,7 @@ interface Protocols {
 }
 
 export async function checkClusterUpgrade(ports: UpgradePorts): Promise<Diagnosis> {
-	const { state } = await watch(ports);
+	const state = withCurrentAlerts(await watch(ports));
 	const { members, alerts } = state;
 	const running = members.filter((member) => !isReportedDown(member, state));
 	const flags = await Promise.all(
@@ -52,8 +54,7 @@ export async function checkClusterUpgrade(ports: UpgradePorts): Promise<Diagnosi
 			checked([...critical, ...judgeVersions(state), ...judgePause(state)]),
 			...members.filter(({ state: own }) => own === null).map(uncheckedStatus),
 			judgeInstallation(),
-			// The upgrade replaces the addon of a member that does not report it.
-			checked(members.flatMap((member) => judgeAddon(member).findings)),
+			checked(alerts.filter(isAddonAlert).map((alert) => alertToFinding(alert, members))),
 			...flags,
 			isUnknown
 				? notChecked('', `the cluster version and a pending downgrade were not checked: ${problems.join('; ') || 'no member responds'}`)

@@ -17,17 +17,18 @@ export function AlertsView({ alerts }: { readonly alerts: readonly Alert[] }) {
 					<StatusIcon kind={severity === 'critical' ? 'bad' : 'warn'} />
 					<div>
 						<p>
-							<strong>{what}:</strong> {remedy}.
+							<strong>{what}</strong>
 						</p>
+						<p>{cause}</p>
 						<p class="faint">
-							{cause} ({severity}, {name})
+							Fix: {remedy}. ({severity}, {name})
 						</p>
 					</div>
 				</section>
 			))}
 			<p class="faint">
 				These are etcd's standard alerts, plus some that are specific to quorate. An alert appears as soon as its condition is met, with no pending
-				period. Rates and latencies cover the time since this page was opened, up to one minute.
+				period. Rates and latencies cover the last 20 seconds at most.
 			</p>
 		</>
 	);

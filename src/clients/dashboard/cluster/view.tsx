@@ -1,6 +1,6 @@
-/** The Cluster view: each member's role, replication lag and store size, then URLs, alarms, the corruption check, backups and certificates. */
+/** The Cluster view: each member's role, lag, store size and disk space, then URLs, alarms, the corruption check, backups and certificates. */
 import type { ComponentChildren } from 'preact';
-import type { ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
+import type { ClusterState, DiskReport, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { entriesBehind } from '../../status/follower-stats.ts';
 import { showAge, showBytes, showRate, showTime } from '../../status/format.ts';
 import { titleIn, titleOf } from '../../status/member-title.ts';
@@ -22,6 +22,7 @@ const COLUMNS = [
 	{ title: 'apply lag (ms)', isNumber: true },
 	{ title: 'revision', isNumber: true },
 	{ title: 'store size and quota' },
+	{ title: 'usable disk space' },
 ];
 
 /** The page keeps only one minute of metric scrapes, which limits the lag that it can measure. */
@@ -130,7 +131,19 @@ function cellsOf(member: MemberRow, { lagEntries, lag, scrapes }: CellsProps): r
 			<Sparkline values={levelsOf(scrapes, 'etcd_mvcc_db_total_size_in_use_in_bytes')} />{' '}
 			<span class="faint whole">file {showBytes(state.fileBytes)}</span>
 		</>,
+		<DiskSpace key="disk" disk={state.disk} />,
 	];
+}
+
+function DiskSpace({ disk }: { readonly disk: DiskReport | undefined }) {
+	if (disk === undefined || disk.roomBytes === null) {
+		return <>–</>;
+	}
+	return (
+		<span class={disk.isShort ? 'bad whole' : 'whole'} title="The free space beyond the safety margin" data-disk={disk.isShort ? 'short' : 'good'}>
+			{disk.isShort ? 'nearly full' : showBytes(disk.roomBytes)}
+		</span>
+	);
 }
 
 /** URLs are too long for a column of the members' table. */

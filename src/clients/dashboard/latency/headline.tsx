@@ -32,11 +32,13 @@ export function Headline({ state, alerts, isShort = false, isOutdated }: Headlin
 			<StatusIcon kind={kind} />
 			<div>
 				<p>
-					<strong>{first.what}:</strong> {first.remedy}.
+					<strong>{first.what}</strong>
+					{isShort && `: ${first.remedy}.`}
 				</p>
+				{!isShort && <p>{first.cause}</p>}
 				{!isShort && (
 					<p class="faint">
-						{first.cause} {!isOutdated && alerts.length > 1 && <a href={addressOf('alerts')}>{alerts.length - 1} more</a>}
+						Fix: {first.remedy}. {!isOutdated && alerts.length > 1 && <a href={addressOf('alerts')}>{alerts.length - 1} more</a>}
 					</p>
 				)}
 			</div>

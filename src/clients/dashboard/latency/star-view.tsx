@@ -33,7 +33,8 @@ interface DotProps {
 
 /** Maps an alert name to the line that is added to the label of the affected member. */
 const MARKS: Readonly<Record<string, string>> = {
-	NOSPACE: 'store full',
+	NOSPACE: 'no space',
+	littleDisk: 'disk nearly full',
 	CORRUPT: 'store corrupt',
 	etcdDatabaseQuotaLowSpace: 'store nearly full',
 	slowDisk: 'slow disk',

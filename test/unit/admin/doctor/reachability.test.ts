@@ -40,7 +40,7 @@ function viewOf(self: string, { isCut }: Network): ClusterEvent {
 		const urls = { peerUrls: [`http://${id}.test:2380`], clientUrls: [urlOf(id)] };
 		return { id, name: id, ...urls, learner: false, isSelf: id === self, isStale, state: isStale ? null : state } as unknown as MemberRow;
 	});
-	return { members, alerts: findAlerts({ members, causes: [], floods: [], now: 0 }), causes: [] } as unknown as ClusterEvent;
+	return { members, alerts: findAlerts({ members, causes: [], floods: [], scrapes: new Map(), now: 0 }), causes: [] } as unknown as ClusterEvent;
 }
 
 function examine(network: Network) {
@@ -102,9 +102,9 @@ test('doctor: reachability: a member with too little CPU to send its report is n
 	const { findings } = await examine({ queried: 'm2', isCut: (_, to) => to === 'm1', cpuWaitMs: 80 });
 	assert.deepEqual(
 		findings.map(({ name, where }) => `${name} ${where}`),
-		['peerUnreachable m1', 'cpuSaturated m1'],
+		['cpuSaturated m1', 'peerUnreachable m1'],
 	);
-	assert.match(findings[0].remedy, /^first give m1 more CPU\. .* check the firewall/);
+	assert.match(findings[1].remedy, /^first give m1 more CPU\. .* check the firewall/);
 });
 
 test('doctor: reachability: a short wait for a CPU is not blamed for a blocked peer port', async () => {
@@ -120,7 +120,7 @@ test('doctor: reachability: a lossy link is also reported as slow only if its us
 		const { members } = viewOf('m2', { queried: 'm2', isCut: () => false });
 		Object.assign(members[1].state.links[0], { p50, tcp: { isLossy, lossShare: 0.03 } });
 		const causes = [{ member: 'm1', cause: 'network', milliseconds: 29 }];
-		const state = { members, causes, alerts: findAlerts({ members, causes, floods: [], now: 0 }) };
+		const state = { members, causes, alerts: findAlerts({ members, causes, floods: [], scrapes: new Map(), now: 0 }) };
 		return judgeAlerts({ state, responding: new Set(NAMES), own: [] }).map(({ name }) => name);
 	};
 	assert.deepEqual([namesFor(2, true), namesFor(28, true), namesFor(2, false)], [['packetLoss'], ['packetLoss', 'slowNetwork'], ['slowNetwork']]);

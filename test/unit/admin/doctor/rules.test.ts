@@ -1,11 +1,12 @@
 /** Tests the doctor rules for conditions that cannot be set up on one machine. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judgeCluster, judgeDifferences } from '../../../../src/admin/doctor/cluster/rules.ts';
+import { alertToFinding, judgeAddresses, judgeDifferences } from '../../../../src/admin/doctor/cluster/rules.ts';
 import { exitCodeOf } from '../../../../src/admin/doctor/finding.ts';
 import { diagnosisLines } from '../../../../src/admin/doctor/format.ts';
 import type { MachineFacts } from '../../../../src/admin/doctor/member/facts.ts';
 import { judgeCertificates, judgeMachine } from '../../../../src/admin/doctor/member/rules.ts';
+import { findAlerts } from '../../../../src/server/dashboard/alerts.ts';
 import { foundIn } from '../../../support/members/doctor.ts';
 
 const GIBIBYTE = 2 ** 30;
@@ -13,12 +14,23 @@ const NO_COLORS = { paint: (_colour: string, text: string) => text };
 
 function memberOf(name: string, more: object = {}) {
 	const links = ['m1', 'm2', 'm3'].filter((id) => id !== name).map((id) => ({ id, isUp: true }));
-	const state = { id: name, version: '1.0.0', role: name === 'm1' ? 'leader' : 'follower', lastIndex: 20_000, links, progress: [], ...more };
+	const state = {
+		id: name,
+		version: '1.0.0',
+		role: name === 'm1' ? 'leader' : 'follower',
+		lastIndex: 20_000,
+		links,
+		progress: [],
+		alarms: [],
+		elections: [],
+		...more,
+	};
 	return { id: name, name, peerUrls: [`http://10.0.0.1:1`], clientUrls: ['http://10.0.0.1:2'], learner: false, isStale: false, state };
 }
 
 function judged(...members: readonly object[]): readonly string[] {
-	return foundIn({ findings: judgeCluster({ members, alerts: [] } as never) });
+	const alerts = findAlerts({ members, causes: [], floods: [], scrapes: new Map(), now: 0 } as never);
+	return foundIn({ findings: [...alerts.map((alert) => alertToFinding(alert, members as never)), ...judgeAddresses(members as never)] });
 }
 
 test('doctor: rules: reports version mismatches and one-way connections', () => {

@@ -59,14 +59,22 @@ function portsOf(changes: Changes): ClusterPorts {
 	const { version = QUORATE_VERSION, endpoints = ['http://a1.test'], statusOf = () => 200 } = changes;
 	const members = IDS.map((id) => {
 		const healthy = { id, version, role: id === 'a1' ? 'leader' : 'follower', electionMs: 1_000, revision: 5, links: [], progress: [] };
-		const state = { ...healthy, cpuWaitMs: 0.1, addonRemedy: null, metrics: fsyncs(0.001), ...(id === 'a1' ? changes.state : {}) };
+		const state = {
+			...healthy,
+			alarms: [],
+			elections: [],
+			cpuWaitMs: 0.1,
+			addonRemedy: null,
+			metrics: fsyncs(0.001),
+			...(id === 'a1' ? changes.state : {}),
+		};
 		const urls = { peerUrls: [`http://${id}.test:2380`], clientUrls: [`http://${id}.test`] };
 		return { id, name: id, ...urls, isStale: false, ageMs: 0, state: id === 'a1' && changes.state === null ? null : state };
 	});
 	return {
 		endpoints,
 		events: async function* () {
-			yield { members, alerts: [], causes: [] } as unknown as ClusterEvent;
+			yield { members, alerts: [], ...(version === QUORATE_VERSION ? { notices: [] } : {}), causes: [] } as unknown as ClusterEvent;
 		},
 		page: async (url, path) => {
 			const status = statusOf(url, path);
@@ -140,6 +148,14 @@ test('doctor: cluster: a slow disk is reported even after only a few fsyncs', as
 	assert.deepEqual(
 		findings.map(({ name, where }) => `${name} ${where}`),
 		['slowDisk a1'],
+	);
+});
+
+test('doctor: cluster: the rules that a member of an earlier release lacks are applied to its reports', async () => {
+	const { findings } = await examineCluster(portsOf({ version: '0.7.0', state: { version: '0.6.0' } }));
+	assert.deepEqual(
+		findings.map(({ name }) => name),
+		['versionsDiffer'],
 	);
 });
 

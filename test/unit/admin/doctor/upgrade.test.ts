@@ -85,7 +85,7 @@ test('upgrade: the flags of a busy member are checked, but a member that is down
 	const alerts = [{ name: 'etcdMembersDown', severity: 'critical', member: 'down' }];
 	const diagnosis = await checkClusterUpgrade({
 		events: async function* () {
-			yield { members: ['busy', 'down', 'loaded'].map(rowOf), alerts, causes: [] };
+			yield { members: ['busy', 'down', 'loaded'].map(rowOf), alerts, notices: [], causes: [] };
 		},
 		endpoints: [],
 		page: async (url) => ({

@@ -18,9 +18,10 @@ function isLossy(steps: readonly number[], areSpurious = false): boolean | undef
 	return meter.figures(connection).tcp?.isLossy;
 }
 
-test('peer: TCP statistics: persistent loss makes a link lossy, for at most a minute after it ends', () => {
+test('peer: TCP statistics: persistent loss makes a link lossy, until two steps have none', () => {
 	assert.equal(isLossy([50, 50, 50, 50]), true);
-	assert.equal(isLossy([50, 50, 50, 50, ...Array(12).fill(0)]), false);
+	assert.equal(isLossy([50, 50, 50, 50, 0]), true);
+	assert.equal(isLossy([50, 50, 50, 50, 0, 0]), false);
 });
 
 test('peer: TCP statistics: rare loss, a short outage and spurious retransmissions do not make a link lossy', () => {

@@ -16,6 +16,7 @@ function stateOf(id: string, dead: string | null): MemberState {
 		isUp: other !== dead,
 		isLate: other === dead,
 		latest: 1,
+		silentMs: other === dead ? 30_000 : 1,
 		hour: HOUR,
 	}));
 	const lists = { links, progress: [], elections: [], alarms: [], metrics: [] };
@@ -48,4 +49,19 @@ test('dashboard: cluster states: a killed leader is reported as down in the next
 		rounds.map(({ alerts }) => alerts.map(({ what }) => what)),
 		[[], ['c is down']],
 	);
+});
+
+test('dashboard: cluster states: the silence of a dead member counts from its last response, not from the first poll', async (t) => {
+	t.mock.method(performance, 'now', () => 0);
+	const states = new ClusterStates({
+		worker: { reader: { read: (reading: unknown) => (reading === list ? RECORDS : 'cluster') } } as unknown as ApiWorker,
+		own: { report: async () => stateOf('a', 'b') },
+		fetchReport: async ({ id }) => (id === 'b' ? null : JSON.stringify(stateOf(id, 'b'))),
+		pace: async () => {},
+		memberId: 'a',
+		writes: false,
+	});
+	t.after(() => states.close());
+	const { alerts } = await new Promise<ClusterState>((resolve) => states.subscribe(resolve));
+	assert.match(alerts[0]?.cause ?? '', /^Writes continue: .* b has not responded for 30 s\.$/);
 });

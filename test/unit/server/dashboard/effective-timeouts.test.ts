@@ -7,6 +7,7 @@ const CONFIGURED = { heartbeatMs: 100, electionMs: 1_000 };
 
 async function reportedWith(timeouts: RaftStatus['timeouts']) {
 	const worker = {
+		disk: {},
 		reader: { read: (work) => work({ get: () => null, scan: () => {} }) },
 		leaderView: { role: 'follower' },
 		elections: [],

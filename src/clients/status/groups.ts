@@ -1,5 +1,5 @@
 /** Groups members by the value of a setting that should be the same on all members, and describes the groups. */
-import { listOf } from '../finding.ts';
+import { listOf } from './member-title.ts';
 
 export interface MemberValue {
 	readonly name: string;

@@ -1,0 +1,44 @@
+/** The order of the alerts, and of the findings of `doctor`: outages first, then root causes, then their possible effects, and advice last. */
+import type { Alert } from '../../protocol/interfaces/dashboard-state.ts';
+
+type Ranked = Pick<Alert, 'name' | 'severity'>;
+
+/** Stands for the critical findings that are not listed, such as a risk of data loss. Warnings that are not listed come last. */
+const OTHER_CRITICAL = 'critical';
+
+/** Names in the same row keep the order in which they were found. */
+const ORDER: readonly (readonly string[])[] = [
+	// A refused upgrade or a blocked peer port makes running members appear to be down.
+	['upgradeRefused'],
+	['peerUnreachable'],
+	['etcdInsufficientMembers'],
+	['etcdNoLeader'],
+	['CORRUPT'],
+	['NOSPACE'],
+	['etcdMembersDown'],
+	[OTHER_CRITICAL],
+	['littleDisk'],
+	['actorSaturated'],
+	['clientFlood'],
+	['memberOverloaded'],
+	['packetLoss'],
+	['cpuSaturated'],
+	['slowDisk', 'slowNetwork', 'memberBusy'],
+	['etcdHighFsyncDurations', 'etcdHighCommitDurations', 'quorateBackgroundWritesBehind'],
+	['etcdHighNumberOfFailedGRPCRequests', 'etcdHighNumberOfFailedProposals'],
+	['etcdDatabaseQuotaLowSpace'],
+	['quorateBackupOverdue', 'quorateBackupFailed', 'quorateBackupLogBehind'],
+	['etcdMemberCommunicationSlow', 'behind', 'oneWay'],
+	['etcdHighNumberOfLeaderChanges'],
+	['certificateRenewalFails'],
+];
+
+export function inOrder<T extends Ranked>(alerts: readonly T[]): readonly T[] {
+	return alerts.toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
+function rankOf({ name, severity }: Ranked): number {
+	const rowOf = (wanted: string): number => ORDER.findIndex((names) => names.includes(wanted));
+	const row = rowOf(name);
+	return row !== -1 ? row : severity === 'critical' ? rowOf(OTHER_CRITICAL) : ORDER.length;
+}
