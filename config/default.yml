@@ -530,16 +530,16 @@ placement: "auto"
 # request if the container has no limit. 0 means all cores that the process may use. From 0 to 4096 cores.
 cores: 0
 
-# Number of API workers, which serve clients. Also called --api-workers. Each has its own thread, unless --placement
-# groups api with another actor. 0 selects min(cores / 2, memory / 512 MiB, 8) workers, but at least one, or one worker
-# if api shares a thread with another actor. Connections are spread across workers only for TCP on Linux. From 0 to 64
-# workers.
-api-lanes: 0
+# Number of API workers, which serve clients. Each has its own thread, unless --placement groups api with another actor.
+# 0 selects min(cores / 2, memory / 512 MiB, 8) workers, but at least one, or one worker if api shares a thread with
+# another actor. Connections are spread across workers only for TCP on Linux. The older name --api-lanes also works.
+# From 0 to 64 workers.
+api-workers: 0
 
-# Number of watch workers, which match events to watchers. Also called --watch-workers. The API workers are divided
-# among them. Each watch worker has its own thread, unless --placement groups watch with another actor. From 1 to 64
-# workers.
-watch-lanes: 1
+# Number of watch workers, which match events to watchers. The API workers are divided among them, so watch workers
+# beyond the number of API workers get no work. Each watch worker has its own thread, unless --placement groups watch
+# with another actor. The older name --watch-lanes also works. From 1 to 64 workers.
+watch-workers: 1
 
 # Memory for requests and responses in flight. When it is in use, further large requests and responses wait. 0 means a
 # third of the memory limit beyond 160 MiB, and follows changes of that limit. From 0 to 256TiB.
@@ -560,7 +560,7 @@ turn-messages: 2000
 # batched output. From 1 to 1000 ms.
 turn-milliseconds: 10
 
-# Maximum number of client connections per member. If you set --api-lanes to N, the limit is N times this value; an
+# Maximum number of client connections per member. If you set --api-workers to N, the limit is N times this value; an
 # automatically chosen worker count does not scale it. Further connections are closed. The maximum is reduced if the
 # process's open file limit is too low for it. From 16 to 1000000 connections.
 lane-connections-max: 16384

@@ -15,6 +15,7 @@ import { loadConfig, type ReadFile, toError } from '../config/load.ts';
 import type { Environment } from '../config/read-environment.ts';
 import type { UsageError } from './arguments/command-line.ts';
 import { printOrExit, writeLine } from './fatal-exit.ts';
+import { planComments, planThreads } from './thread-plan.ts';
 
 export type ConfigCheck = { readonly kind: 'text'; readonly text: string; readonly config?: Config } | UsageError;
 
@@ -24,6 +25,9 @@ Prints a member's effective configuration for this file, or for these flags and 
 and the source of each value. Settings received with a join token are included. Nothing is started.
 The output is itself a valid configuration file. As at startup, an error prints one line and exits
 with code 1 (bad value) or 2 (bad flag).
+
+Comments at the end list the threads that the member would start. Automatic values depend on the
+cores and memory of the machine that runs this command.
 
 FILE is a YAML configuration file, an environment file such as /etc/default/etcd, or a pod manifest
 such as kubeadm's etcd.yaml.
@@ -75,5 +79,5 @@ export function checkConfig(argv: readonly string[], environment: Environment, r
 	}
 	const effective = withJoinedIfAny(loaded);
 	const note = launchFile === null ? '' : `# ${launchFile} was read as flags and variables. A member does not accept it as --config-file.\n`;
-	return { kind: 'text', text: effectiveText(effective) + note, config: effective.config };
+	return { kind: 'text', text: effectiveText(effective) + note + planComments(planThreads(effective.config)), config: effective.config };
 }

@@ -1,47 +1,20 @@
-/** Decides which actors share a thread, and starts the threads. This runs before the rest of the server is loaded. */
+/** Starts the threads that thread-plan.ts has chosen. This runs before the rest of the server is loaded. */
 
-import { FatalError } from '../base/exit-codes.ts';
 import type { Config } from '../config/config.ts';
-import { chosenPlacement, defaultApiWorkers, MAIN_PLACEMENT, type Machine, makePlacement, type PlacementGroups } from '../config/placement.ts';
-import { isSharedByWorkers } from '../net/bind-url.ts';
-import { cores, memoryBytes } from '../runtime/process-limits.ts';
+import { MAIN_PLACEMENT } from '../config/placement.ts';
 import { openActorPools } from '../runtime/threads/actor-pools.ts';
 import type { ThreadTask } from '../runtime/threads/control.ts';
 import type { ThreadPool } from '../runtime/threads/thread-pool.ts';
+import { planThreads, type ThreadPlan } from './thread-plan.ts';
 
 export interface EarlyThreads {
-	/** Overrides for the configuration. The connection limits are totals for the whole member. */
-	readonly resolved: Pick<Config, 'apiLanes' | 'laneConnectionsMax' | 'laneAddressConnectionsMax'>;
-	/** Never `auto`. */
-	readonly placement: string;
-	readonly groups: PlacementGroups;
+	readonly plan: ThreadPlan;
 	readonly pools: readonly Promise<ThreadPool>[];
 }
 
 export function startThreads(config: Config): EarlyThreads {
-	const { placement, watchLanes } = config;
-	const machine = { cores: Math.min(cores(), config.cores || Number.POSITIVE_INFINITY), memoryBytes: memoryBytes() };
-	const resolved = resolveApiWorkers(config, machine);
-	const result = makePlacement({ placement, workers: { api: resolved.apiLanes, watch: watchLanes }, machine });
-	if (!result.ok) {
-		throw new FatalError('bad_config', `--placement: ${result.rule}`);
-	}
-	return {
-		resolved,
-		placement: chosenPlacement(placement, machine),
-		groups: result.groups,
-		pools: placement === MAIN_PLACEMENT ? [Promise.resolve(openMainThread())] : openActorPools(result.groups),
-	};
-}
-
-/** --api-lanes sets the number of API workers. If it is given, the connection limits apply per worker. Otherwise they apply to the whole member. */
-function resolveApiWorkers(config: Config, machine: Machine): EarlyThreads['resolved'] {
-	const { apiLanes, placement, listenClientUrls, laneConnectionsMax, laneAddressConnectionsMax } = config;
-	if (apiLanes > 0) {
-		return { apiLanes, laneConnectionsMax: apiLanes * laneConnectionsMax, laneAddressConnectionsMax: apiLanes * laneAddressConnectionsMax };
-	}
-	const isBalanced = listenClientUrls.some(isSharedByWorkers);
-	return { apiLanes: isBalanced ? defaultApiWorkers(placement, machine) : 1, laneConnectionsMax, laneAddressConnectionsMax };
+	const plan = planThreads(config);
+	return { plan, pools: plan.placement === MAIN_PLACEMENT ? [Promise.resolve(openMainThread())] : openActorPools(plan.groups) };
 }
 
 /**

@@ -12,9 +12,7 @@ import { ETCD_API_VERSION, QUORATE_VERSION } from '../base/version.ts';
 import type { Config } from '../config/config.ts';
 import { effectiveFields } from '../config/effective.ts';
 import type { Configured } from '../config/load.ts';
-import { sharedWorkerWarnings } from '../config/placement.ts';
 import type { LogSettings } from '../config/settings/log.ts';
-import { addressKey } from '../config/settings/roles.ts';
 import { claimPorts } from '../net/bind-url.ts';
 import type { TlsMaterial } from '../net/tls/tls-material.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
@@ -45,6 +43,7 @@ import type { CertificateRenewal, RenewalPorts } from './renewal.ts';
 import { onStopSignals } from './stop-signals.ts';
 import { openServiceNotice } from './systemd/service-notice.ts';
 import type { TakeoverConfig } from './take-over.ts';
+import { planFields } from './thread-plan.ts';
 
 const LOAD_LOG_MILLISECONDS = 10_000;
 const OTHER_FILES_LOGGED_MAX = 10;
@@ -52,7 +51,7 @@ const OTHER_FILES_LOGGED_MAX = 10;
 export async function serve(
 	{ config: given, settings, warnings }: Configured,
 	launcher: LauncherPipe | null,
-	{ resolved, placement, groups, pools }: EarlyThreads,
+	{ plan, pools }: EarlyThreads,
 ): Promise<void> {
 	const hasDataDir = settings.some((setting) => setting.name === 'data-dir' && setting.text !== '');
 	const configured = hasDataDir ? given : { ...given, dataDir: defaultDirectory(given.dataDir, given.name) };
@@ -71,7 +70,7 @@ export async function serve(
 	const found = await findFounders(await ensureCertificates({ ...configured, dataDir: directory.path }), directory, logger);
 	const certificates = await openCertificates(found, logger);
 	const self = await resolveIdentity(found, directory, { tls: certificates.peer, logger });
-	const config = { ...found, ...resolved, enableV2: v2Flag ?? v2Default(directory, logger), ...v2Routing(found, settings, directory) };
+	const config = { ...found, ...plan.resolved, enableV2: v2Flag ?? v2Default(directory, logger), ...v2Routing(found, settings, directory) };
 	const ends = { exit: exitWith, exitEndsThreads: endsThreads() };
 	const renewal = await openRenewal(config, self, { tls: certificates.peer, logger });
 	const logArchive = await openLogArchive(config, self, logger);
@@ -80,7 +79,7 @@ export async function serve(
 		logReady(config, logger);
 		notice.ready();
 	};
-	const supervisor = new Supervisor({ config, self, threads: groups, pools, logger, metrics, ready, ...ends });
+	const supervisor = new Supervisor({ config, self, threads: plan.groups, pools, logger, metrics, ready, ...ends });
 	const endNow = (code: number): void => supervisor.endNow(code);
 	setThreadStopper(endNow);
 	const guard = new DataGuard({ directory: directory.path, logger, damaged: endSoon });
@@ -105,11 +104,10 @@ export async function serve(
 		'local-member-id': self.memberId,
 		'cluster-id': self.clusterId,
 		seed: self.seed,
-		placement,
-		threads: groups.map((group) => group.map(addressKey).join('+')),
+		...planFields(plan),
 	});
 	logSettings({ config, settings }, directory, logger);
-	logStartupWarnings(directory, [...warnings, ...sharedWorkerWarnings(groups, placement)], logger);
+	logStartupWarnings(directory, [...warnings, ...plan.warnings], logger);
 	await logCertificateWarnings(config, certificates, logger);
 	if (config.enablePprof) {
 		serveProfiles(['main']);
@@ -123,7 +121,7 @@ export async function serve(
 	stop.ready();
 	void renewal?.check();
 	guard.scanInBackground();
-	trimMallocRegularly(groups.length);
+	trimMallocRegularly(plan.groups.length);
 	logArchive?.start();
 	if (logger.isEnabled('debug')) {
 		setInterval(() => void supervisor.logLoad(), LOAD_LOG_MILLISECONDS).unref();

@@ -132,7 +132,7 @@ const RULES: readonly Rule[] = [
 	({ values }) => {
 		const placement = makePlacement({
 			placement: values.placement,
-			workers: { api: values['api-lanes'], watch: values['watch-lanes'] },
+			workers: { api: values['api-workers'], watch: values['watch-workers'] },
 			machine: { cores: 1, memoryBytes: 0 },
 		});
 		return placement.ok ? null : { option: 'placement', rule: placement.rule };

@@ -3,7 +3,7 @@
 import type { Config } from './config.ts';
 import { showDuration } from './duration.ts';
 import type { Configured } from './load.ts';
-import { OPTION_NAMES, type OptionName, optionSpec } from './options/table.ts';
+import { OPTION_NAMES, type OptionName, optionSpec, RENAMED } from './options/table.ts';
 import type { Setting } from './setting.ts';
 import { readValues } from './values.ts';
 
@@ -17,8 +17,10 @@ export function effectiveText({ config, settings, warnings }: Configured): strin
 	const given = new Map(settings.map((setting) => [setting.name, setting]));
 	const lines = NAMES.map((name) => {
 		const setting = given.get(name);
-		const line = `${name}: ${shown(name, setting, config)}`;
-		return `${line.padEnd(SOURCE_COLUMN - 1)} # ${setting === undefined ? 'default' : setting.label}\n`;
+		const lineOf = (key: string, source: string): string => `${`${key}: ${shown(name, setting, config)}`.padEnd(SOURCE_COLUMN - 1)} # ${source}\n`;
+		// The older name comes first, so that an edit of the current name takes effect.
+		const older = olderNames(name).map((key) => lineOf(key, `the older name of ${name}`));
+		return older.join('') + lineOf(name, setting?.label ?? 'default');
 	});
 	return `${lines.join('')}${warnings.map((warning) => `# ${warning}\n`).join('')}`;
 }
@@ -29,7 +31,7 @@ export function effectiveFields({ config, settings }: Pick<Configured, 'config' 
 	if (!read.ok) {
 		return {};
 	}
-	return Object.fromEntries(
+	const fields = Object.fromEntries(
 		NAMES.map((name) => {
 			const spec = optionSpec(name);
 			const value = read.value[name];
@@ -49,6 +51,11 @@ export function effectiveFields({ config, settings }: Pick<Configured, 'config' 
 			return [name, isTime ? showDuration(Number(value)) : typeof value === 'string' ? withoutSecrets(name, value) : value];
 		}),
 	);
+	return { ...fields, ...Object.fromEntries(Object.entries(RENAMED).map(([older, name]) => [older, fields[name]])) };
+}
+
+function olderNames(name: OptionName): readonly string[] {
+	return Object.entries(RENAMED).flatMap(([older, current]) => (current === name ? [older] : []));
 }
 
 function withoutSecrets(name: OptionName, text: string): string {

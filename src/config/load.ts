@@ -6,6 +6,7 @@ import { EXIT_CODES } from '../base/exit-codes.ts';
 import { ETCD_API_VERSION, QUORATE_VERSION } from '../base/version.ts';
 import type { Config } from './config.ts';
 import { helpText, type ServerName } from './help.ts';
+import { isOwnOption } from './options/table.ts';
 import { type Environment, readEnvironment } from './read-environment.ts';
 import { type FileSettings, readFileSettings } from './read-file.ts';
 import { readFlags } from './read-flags.ts';
@@ -71,7 +72,13 @@ export function loadConfig(
 		kind: 'serve',
 		config: checked.value.config,
 		settings: fitted.settings,
-		warnings: [...warnings, ...settings.foreign.flatMap(ignoredLine), ...fitted.warnings, ...checked.value.warnings],
+		warnings: [
+			...warnings,
+			...overriddenLines(settings.own),
+			...settings.foreign.flatMap(ignoredLine),
+			...fitted.warnings,
+			...checked.value.warnings,
+		],
 	};
 }
 
@@ -125,6 +132,16 @@ function shadowedByFile(path: string, flags: Settings, variables: Settings): str
 		.map(({ label }) => label)
 		.filter((label) => label !== '--config-file');
 	return shadowed.length === 0 ? [] : [`--config-file: ${path} is used, so these are ignored: ${shadowed.join(', ')}`];
+}
+
+/** Returns a warning for each value that is lost because the option is set again under another name. */
+function overriddenLines(settings: readonly Setting[]): string[] {
+	return settings.flatMap(({ name, label, text }) => {
+		const last = settings.findLast((setting) => setting.name === name);
+		return last === undefined || last.text === text || !isOwnOption(name)
+			? []
+			: [`${label}: ${quoteShort(text)} is ignored, because ${last.label} sets the same option to ${quoteShort(last.text)}: remove one of them`];
+	});
 }
 
 /** Returns the warning for an ignored etcd option. A `refused` option reaches this point only with a harmless value, which needs no warning. */

@@ -53,10 +53,8 @@ export function makePlacement(options: { readonly placement: string; readonly wo
 
 /** Returns a count that scales with cores and memory if each API worker has its own thread. Otherwise returns 1. */
 export function defaultApiWorkers(placement: string, machine: Machine): number {
-	const parsed = parseGroups(resolve(placement, machine));
-	const hasThreads = parsed.ok && parsed.groups.some((roles) => roles.length === 1 && roles[0] === 'api');
 	const affordable = Math.min(API_WORKERS_MAX, machine.cores / CORES_PER_API_WORKER, machine.memoryBytes / BYTES_PER_API_WORKER);
-	return hasThreads ? Math.max(1, Math.floor(affordable)) : 1;
+	return hasApiThreads(placement, machine) ? Math.max(1, Math.floor(affordable)) : 1;
 }
 
 /** Returns the most workers of one role for which a member has the memory, up to the limit of the options. */
@@ -84,6 +82,31 @@ export function sharedWorkerWarnings(groups: PlacementGroups, placement: string)
 		const warning = `--${role}-workers=${count} adds no threads, because these workers share one in the placement ${placement}: use --placement own`;
 		return count > 1 ? [warning] : [];
 	});
+}
+
+/** Each API worker uses one watch worker. */
+export function idleWorkerWarnings({ api, watch }: WorkerCounts): readonly string[] {
+	const idle = watch - api === 1 ? 'one watch worker gets' : `${watch - api} watch workers get`;
+	const remedy = 'lower --watch-workers or raise --api-workers';
+	return watch > api ? [`--watch-workers=${watch} exceeds the number of API workers (${api}), so ${idle} no work: ${remedy}`] : [];
+}
+
+/** Returns the reason for the placement that `auto` selects. */
+export function placementReason(machine: Machine): string {
+	const needs = `${OWN_CORES_MIN} cores and ${OWN_BYTES_MIN / 2 ** 30} GiB`;
+	return chosenPlacement('auto', machine) === 'own' ? `at least ${needs}` : `own needs ${needs}`;
+}
+
+/** Returns the reason for the result of `defaultApiWorkers`. */
+export function apiWorkersReason(placement: string, machine: Machine): string {
+	return hasApiThreads(placement, machine)
+		? `one per ${CORES_PER_API_WORKER} cores and ${BYTES_PER_API_WORKER / 2 ** 20} MiB, from 1 to ${API_WORKERS_MAX}`
+		: 'api shares its thread';
+}
+
+function hasApiThreads(placement: string, machine: Machine): boolean {
+	const parsed = parseGroups(resolve(placement, machine));
+	return parsed.ok && parsed.groups.some((roles) => roles.length === 1 && roles[0] === 'api');
 }
 
 function resolve(given: string, machine: Machine): string {

@@ -12,6 +12,10 @@ const ALIASES_MAX = 1_000;
 /** Options that are comma-separated as flags, and may be lists in a file. */
 const LIST_OPTIONS: readonly string[] = ['cipher-suites', 'log-outputs'];
 
+const MERGE_KEY = '<<';
+
+type Entry = readonly [key: string, value: unknown];
+
 export interface FileSettings extends Settings {
 	/** Warnings to log at startup. */
 	readonly warnings: readonly string[];
@@ -33,7 +37,7 @@ export function readFileSettings(path: string, content: string): Result<FileSett
 	if (!isMap(root)) {
 		return badConfig(`--config-file ${path}: must be a map of options, such as "name: m1"`);
 	}
-	const read = readMap(path, root);
+	const read = readMap(path, inOrderOfLastUse(root, document));
 	return read.ok ? good({ ...read.value, warnings: duplicateKeys(path, document, lineCounter) }) : read;
 }
 
@@ -79,10 +83,18 @@ function duplicateKeys(path: string, document: Document.Parsed, lineCounter: Lin
 	return warnings;
 }
 
-function readMap(path: string, root: Readonly<Record<string, unknown>>): Result<Settings> {
+/** An object keeps a repeated key at its first position. Its last value would then lose to another name of the option between the two. */
+function inOrderOfLastUse(root: Readonly<Record<string, unknown>>, { contents }: Document.Parsed): readonly Entry[] {
+	const keys = isYamlMap(contents) ? contents.items.map(({ key }) => (isScalar(key) ? key.source : null)) : [];
+	const positions = new Map(keys.map((key, i) => [key, i]));
+	const positionOf = ([key]: Entry): number => positions.get(key) ?? positions.get(MERGE_KEY) ?? 0;
+	return Object.entries(root).sort((a, b) => positionOf(a) - positionOf(b));
+}
+
+function readMap(path: string, entries: readonly Entry[]): Result<Settings> {
 	const own: Setting[] = [];
 	const foreign: ForeignSetting[] = [];
-	for (const [given, value] of Object.entries(root)) {
+	for (const [given, value] of entries) {
 		const label = `${given} (in ${path})`;
 		const key = currentName(given);
 		const foreignMatch = foreignOption(key);

@@ -3,7 +3,7 @@ import { type FlagTable, parseArguments, type SyntaxProblem } from '../base/argu
 import { suggestion } from '../base/arguments/suggestions.ts';
 import { joinGates } from './feature-gates.ts';
 import { type ForeignOption, foreignOption } from './options/foreign.ts';
-import { ALL_NAMES, currentName, isOptionName, type OptionName, optionSpec } from './options/table.ts';
+import { ALL_NAMES, currentName, isOptionName, isOwnOption, type OptionName, optionSpec } from './options/table.ts';
 import { badFlag, type ForeignSetting, good, type Result, type Setting, type Settings } from './setting.ts';
 
 const TABLE: FlagTable<OptionName | ForeignOption> = {
@@ -29,13 +29,16 @@ export function readFlags(argv: readonly string[]): Result<Settings> {
 	if (problem !== null) {
 		return badFlag(describe(problem));
 	}
-	const own = new Map<OptionName, Setting>();
+	const own = new Map<string, Setting>();
 	const foreign = new Map<string, ForeignSetting>();
 	for (const { row, name, text } of flags) {
 		const label = `--${name}`;
 		if (typeof row === 'string') {
 			const earlier = row === 'feature-gates' ? own.get(row)?.text : undefined;
-			own.set(row, { name: row, text: earlier === undefined ? text : joinGates({ earlier, later: text }), label });
+			// An option of quorate's own is kept under each of its names, in the order of their last use, so that a conflict can be reported.
+			const key = isOwnOption(row) ? name : row;
+			own.delete(key);
+			own.set(key, { name: row, text: earlier === undefined ? text : joinGates({ earlier, later: text }), label });
 		} else {
 			foreign.set(row.name, { option: row, text, label });
 		}

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { PROTOCOL_VERSION } from '../../src/base/version.ts';
-import { OPTION_NAMES } from '../../src/config/options/table.ts';
+import { ALL_NAMES } from '../../src/config/options/table.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { fetchMetrics, figure } from '../support/clients/metrics-text.ts';
 import { quorateCtl } from '../support/clients/quorate-ctl.ts';
@@ -111,8 +111,7 @@ for (const sample of SAMPLES) {
 	});
 
 	test(`compat: ${commit}: every flag still exists`, () => {
-		const names: readonly string[] = OPTION_NAMES;
-		const missing = samples.lines('flags.txt').filter((flag) => !names.includes(flag.replace('--', '')));
+		const missing = samples.lines('flags.txt').filter((flag) => !ALL_NAMES.includes(flag.replace('--', '')));
 		assert.deepEqual(missing, []);
 	});
 }

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { OPTION_NAMES } from '../../src/config/options/table.ts';
+import { ALL_NAMES } from '../../src/config/options/table.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { fetchMetrics } from '../support/clients/metrics-text.ts';
 import { importSnapshot } from '../support/from-etcd/etcd-snapshot.ts';
@@ -58,7 +58,6 @@ describe('compat: format 1: a member that was stopped', () => {
 });
 
 test('compat: flags: every flag still exists', () => {
-	const names: readonly string[] = OPTION_NAMES;
-	const missing = samples.lines('flags.txt').filter((flag) => !names.includes(flag.replace('--', '')));
+	const missing = samples.lines('flags.txt').filter((flag) => !ALL_NAMES.includes(flag.replace('--', '')));
 	assert.deepEqual(missing, []);
 });

@@ -57,6 +57,9 @@ export const GROUPS = Object.entries(TABLES).map(([title, options]) => ({
 	names: Object.keys(options) as readonly OptionName[],
 }));
 
+/** The older names of quorate's own options. Output that programs read has these names too, because releases printed them. */
+export const RENAMED = { 'api-lanes': 'api-workers', 'watch-lanes': 'watch-workers' } as const satisfies Record<string, OptionName>;
+
 /** Maps other names of options to their main names. Most are etcd's older names. "catch-up" appears only in etcd's configuration files. */
 export const ALIASES: ReadonlyMap<string, OptionName> = new Map(
 	Object.entries<OptionName>({
@@ -77,8 +80,7 @@ export const ALIASES: ReadonlyMap<string, OptionName> = new Map(
 		'experimental-snapshot-catchup-entries': 'snapshot-catchup-entries',
 		'experimental-snapshot-catch-up-entries': 'snapshot-catchup-entries',
 		'experimental-watch-progress-notify-interval': 'watch-progress-notify-interval',
-		'api-workers': 'api-lanes',
-		'watch-workers': 'watch-lanes',
+		...RENAMED,
 	}),
 );
 
@@ -107,7 +109,7 @@ export function optionSpec(name: OptionName): OptionSpec {
 	return OPTIONS[name];
 }
 
-/** ETCD_LISTEN_CLIENT_URLS for etcd's options, QUORATE_API_LANES for quorate's own. */
+/** ETCD_LISTEN_CLIENT_URLS for etcd's options, QUORATE_API_WORKERS for quorate's own. */
 export function environmentName(name: OptionName, alias: string = name): string {
 	const prefix = isOwnOption(name) ? 'QUORATE_' : 'ETCD_';
 	return prefix + alias.toUpperCase().replaceAll('-', '_');

@@ -20,21 +20,21 @@ export const THREAD_OPTIONS = {
 		default: 0,
 		help: "The most cores for which --placement auto and the default number of API workers plan. Set it to a container's CPU request if the container has no limit. 0 means all cores that the process may use.",
 	},
-	'api-lanes': {
+	'api-workers': {
 		type: 'integer',
 		unit: 'workers',
 		min: 0,
 		max: 64,
 		default: 0,
-		help: 'Number of API workers, which serve clients. Also called --api-workers. Each has its own thread, unless --placement groups api with another actor. 0 selects min(cores / 2, memory / 512 MiB, 8) workers, but at least one, or one worker if api shares a thread with another actor. Connections are spread across workers only for TCP on Linux.',
+		help: 'Number of API workers, which serve clients. Each has its own thread, unless --placement groups api with another actor. 0 selects min(cores / 2, memory / 512 MiB, 8) workers, but at least one, or one worker if api shares a thread with another actor. Connections are spread across workers only for TCP on Linux. The older name --api-lanes also works.',
 	},
-	'watch-lanes': {
+	'watch-workers': {
 		type: 'integer',
 		unit: 'workers',
 		min: 1,
 		max: 64,
 		default: 1,
-		help: 'Number of watch workers, which match events to watchers. Also called --watch-workers. The API workers are divided among them. Each watch worker has its own thread, unless --placement groups watch with another actor.',
+		help: 'Number of watch workers, which match events to watchers. The API workers are divided among them, so watch workers beyond the number of API workers get no work. Each watch worker has its own thread, unless --placement groups watch with another actor. The older name --watch-lanes also works.',
 	},
 	'memory-budget': {
 		type: 'integer',
@@ -75,7 +75,7 @@ export const ADVANCED_OPTIONS = {
 		min: 16,
 		max: CONNECTIONS_MAX,
 		default: 16_384,
-		help: "Maximum number of client connections per member. If you set --api-lanes to N, the limit is N times this value; an automatically chosen worker count does not scale it. Further connections are closed. The maximum is reduced if the process's open file limit is too low for it.",
+		help: "Maximum number of client connections per member. If you set --api-workers to N, the limit is N times this value; an automatically chosen worker count does not scale it. Further connections are closed. The maximum is reduced if the process's open file limit is too low for it.",
 	},
 	'lane-address-connections-max': {
 		type: 'integer',

@@ -58,7 +58,13 @@ function describe(message: string, fields: Fields): readonly string[] {
 			const { version, name, placement, threads } = fields;
 			const count = Array.isArray(threads) ? threads.length : 1;
 			const placed = `Placement: ${placement} (${count === 1 ? 'one thread for all actors' : `${count} threads for the actors`})`;
-			return [`starting quorate ${version} as member "${name}", with data in ${fields['data-dir']}`, placed];
+			const choice = fields['automatic'] ? `; ${fields['automatic']}` : '';
+			const workers = `api-workers: ${fields['api-workers']}, watch-workers: ${fields['watch-workers']}`;
+			return [
+				`starting quorate ${version} as member "${name}", with data in ${fields['data-dir']}`,
+				`${placed}, ${workers}${choice}`,
+				`Threads:   ${threadList(fields)}`,
+			];
 		}
 		case READY: {
 			const { clientUrls, dashboardUrl } = fields;
@@ -70,6 +76,14 @@ function describe(message: string, fields: Fields): readonly string[] {
 			return [pairs.length === 0 ? message : `${message} (${pairs.join(', ')})`];
 		}
 	}
+}
+
+/** A thread whose name lists its actors needs no second list. */
+function threadList({ 'thread-names': names, 'thread-actors': actors }: Fields): string {
+	if (!Array.isArray(names) || !Array.isArray(actors)) {
+		return '';
+	}
+	return names.map((name, i) => (actors[i] === name ? name : `${name} (${actors[i]})`)).join(', ');
 }
 
 function showValue(value: unknown): string {

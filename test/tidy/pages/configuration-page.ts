@@ -45,8 +45,9 @@ etcd's options keep their names, variables and, unless noted, defaults.
 
 A member consists of components called actors: \`raft\`, \`log\`, \`store\`, \`peer\`, \`watch\` and \`api\`.
 \`--placement\` determines which actors share a thread. \`--api-workers\` sets the number of \`api\` actors, or *API workers*,
-which serve clients. (Flags use the word "lane" for a worker.) By default, both options are derived from the available
-cores and memory, taking container limits into account.
+which serve clients. (Some flags use the word "lane" for a worker.) By default, both options are derived from the available
+cores and memory, taking container limits into account. \`quorate config check\` and the startup log list the resulting
+threads, under the names that \`top -H\` shows (up to 15 characters).
 
 * The kernel assigns each connection to one API worker (\`SO_REUSEPORT\`). This works only for TCP on Linux. On other
   systems, and with Unix sockets, the default is one worker. Although \`SO_REUSEPORT\` lets processes share a port, a
@@ -84,7 +85,8 @@ export function configurationPage(): string {
 		`
 ## Other names
 
-These names are accepted too. Most are etcd's older names.
+These names are accepted too, also as variables and in a file. Most are etcd's older names. If an option is set under two
+names, the last value is used.
 
 ${table(
 	['Other name', 'Option'],

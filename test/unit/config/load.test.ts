@@ -206,6 +206,37 @@ test('config: the numbers of workers can be set as api-workers and watch-workers
 	);
 });
 
+test('config: the older names of the numbers of workers work without a warning', () => {
+	const sources = [
+		load(['--api-lanes=3', '--watch-lanes=2']),
+		load([], { QUORATE_API_LANES: '3', QUORATE_WATCH_LANES: '2' }),
+		load(['--config-file=f'], {}, 'api-lanes: 3\nwatch-lanes: 2\n'),
+		load(['--config-file=f'], {}, 'api-lanes: 3\napi-workers: 3\nwatch-lanes: 2\n'),
+	];
+	assert.deepEqual(
+		sources.map(served).map(({ config, warnings }) => [config.apiLanes, config.watchLanes, warnings]),
+		Array(sources.length).fill([3, 2, []]),
+	);
+});
+
+for (const [title, loaded, ignored, used] of [
+	['flags', () => load(['--api-workers=1', '--api-lanes=0', '--api-workers=4']), '--api-lanes', '--api-workers'],
+	['variables', () => load([], { QUORATE_API_LANES: '0', QUORATE_API_WORKERS: '4' }), 'QUORATE_API_LANES', 'QUORATE_API_WORKERS'],
+	['keys', () => load(['--config-file=f'], {}, 'api-workers: 0\napi-lanes: 4'), 'api-workers (in f)', 'api-lanes (in f)'],
+	[
+		'keys, one repeated',
+		() => load(['--config-file=f'], {}, 'api-workers: 1\napi-lanes: 0\napi-workers: 4'),
+		'api-lanes (in f)',
+		'api-workers (in f)',
+	],
+] as const) {
+	test(`config: two names of one option: ${title}: the last value is used, and the other is reported`, () => {
+		const { config, warnings } = served(loaded());
+		assert.equal(config.apiLanes, 4);
+		assert.equal(warnings.at(-1), `${ignored}: "0" is ignored, because ${used} sets the same option to "4": remove one of them`);
+	});
+}
+
 test('config: sizes: a flag, a variable and a file accept units', () => {
 	const sizes = {
 		'8GiB': 2 ** 33,
