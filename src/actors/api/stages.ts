@@ -11,6 +11,8 @@ import type { PendingQueries } from '../pending-queries.ts';
 
 /** Limit on outstanding queries. Further samples are dropped. */
 const QUERIES_MAX = 64;
+/** Limits the weight of one slow batch in the histograms. */
+const BATCH_SAMPLES_MAX = 64;
 
 export class WriteStages implements WriteTimes {
 	settling: Index | null = null;
@@ -18,6 +20,8 @@ export class WriteStages implements WriteTimes {
 	readonly #post: (message: Query<'api', 'stages'>) => void;
 	/** Only the leader records the histograms. */
 	readonly #isLeader: () => boolean;
+	/** The writes that wait for each query. A batch has at most as many writes as the worker admits at once. */
+	readonly #waiting = new Map<Index, { readonly span: WriteSpan; readonly done: StagesDone }[]>();
 	readonly #queue = new Histogram(BUCKETS.from100usTo52s);
 	readonly #response = new Histogram(BUCKETS.from100usTo52s);
 
@@ -27,15 +31,27 @@ export class WriteStages implements WriteTimes {
 		this.#post = post;
 	}
 
+	/** The writes of one batch share a query. After a stall, a batch can hold many more slow writes than QUERIES_MAX. */
 	query(span: WriteSpan, done: StagesDone): void {
-		const post = (requestId: RequestId): void => this.#post({ kind: 'query', requestId, by: 'api', topic: 'stages', about: span.upTo });
+		const { upTo } = span;
+		const shared = this.#waiting.get(upTo);
+		if (shared !== undefined) {
+			shared.push({ span, done });
+			return;
+		}
+		const writes = [{ span, done }];
+		this.#waiting.set(upTo, writes);
+		const post = (requestId: RequestId): void => this.#post({ kind: 'query', requestId, by: 'api', topic: 'stages', about: upTo });
 		this.#queries.send({ topic: 'stages', pendingMax: QUERIES_MAX }, post, (timestamps: readonly number[] | null) => {
-			const times = timesOf(span, timestamps ?? []);
-			if (times !== null && this.#isLeader()) {
-				this.#queue.observe(times.queue);
-				this.#response.observe(times.answer);
+			this.#waiting.delete(upTo);
+			for (const [i, write] of writes.entries()) {
+				const times = timesOf(write.span, timestamps ?? []);
+				if (times !== null && i < BATCH_SAMPLES_MAX && this.#isLeader()) {
+					this.#queue.observe(times.queue);
+					this.#response.observe(times.answer);
+				}
+				write.done(times);
 			}
-			done(times);
 		});
 	}
 

@@ -158,6 +158,10 @@ export class RaftActor implements Actor<'raft'> {
 		this.#placement.announceTransfer(core);
 		const output = core.takeOutput();
 		const outbox = this.#outbox;
+		if (output.role !== null) {
+			// This comes before the first batch of the new leader is recorded, because that batch completes the writes that waited for the election.
+			this.#stages.leaderChanged(output.role.role === 'leader');
+		}
 		if (output.persist !== null) {
 			outbox.post('log', toAppend(output.persist, this.#isLeader && output.send.length > 0));
 			const last = output.persist.entries.at(-1);
@@ -413,7 +417,6 @@ export class RaftActor implements Actor<'raft'> {
 		this.#logger.log('info', `became ${role}`, { term, leader });
 		this.#isLeader = role === 'leader';
 		this.#leader = leader;
-		this.#stages.leaderChanged(this.#isLeader);
 		this.#meter.recordLeader(leader);
 		this.#placement.planner.leaderChanged(leader, term);
 		const message = { kind: 'role_changed', role, term, leader, silence: this.#silence } as const;

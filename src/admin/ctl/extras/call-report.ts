@@ -12,6 +12,9 @@ const FIGURE_COLUMNS = 8;
 const LONG_MILLISECONDS = 10;
 const LARGE_BYTES = 2 ** 20;
 const READ = /\/Range(Stream)?$/;
+const WRITE = /\/(Put|DeleteRange|Compact|LeaseGrant|LeaseRevoke)$/;
+const TRANSACTION = /\/Txn$/;
+const STAGES_LOST = 'the member no longer had its timestamps, which can happen when the leader changes';
 
 /** The names of gRPC status codes, indexed by code. */
 const STATUSES = [
@@ -57,13 +60,22 @@ export function explainCall(call: TopCall, terminal: Terminal): readonly string[
 	];
 }
 
-/** Advice for a request without stage timings, which are recorded only for writes. */
-function adviceWithoutStages({ method, responseBytes }: TopCall): string {
+/** Advice for a request without stage timings, which are recorded only for writes that were applied before the response. */
+function adviceWithoutStages({ method, status, responseBytes }: TopCall): string {
 	if (responseBytes >= LARGE_BYTES) {
 		return 'The response is large, which usually dominates the latency. Request fewer keys with --limit, or use --keys-only.';
 	}
 	if (READ.test(method)) {
 		return 'A linearizable read waits until the leader has confirmed its leadership with a quorum. It may also wait behind other requests. `--consistency=s` reads without contacting the leader.';
 	}
-	return 'Stages are recorded only for writes. This request wrote nothing, or was not measured.';
+	if (status !== 0) {
+		return 'The request failed, so it has no stages. A write that timed out or was canceled may still have been applied. `quorate doctor` checks for a lost quorum, a slow disk and other causes.';
+	}
+	if (WRITE.test(method)) {
+		return `The write succeeded, but it has no stages: ${STAGES_LOST}.`;
+	}
+	if (TRANSACTION.test(method)) {
+		return `The transaction has no stages. Either it only read keys, or ${STAGES_LOST}.`;
+	}
+	return 'No stages were recorded for this request.';
 }

@@ -27,7 +27,7 @@ function open(leads = true) {
 		queries.resolve(requestId, timestamps);
 		return result;
 	};
-	return { stages, posted, timesFor };
+	return { stages, queries, posted, timesFor };
 }
 
 test("api: write stages: the first and last stages are the time before and after Raft's timestamps", () => {
@@ -60,11 +60,27 @@ test('api: write stages: on a follower, the times are returned but not recorded 
 	);
 });
 
+test('api: write stages: every write of a large batch gets its own times', () => {
+	const { stages, queries, posted } = open();
+	const starts = Array.from({ length: 256 }, (_, i) => i / 256);
+	const queued: (number | undefined)[] = [];
+	for (const began of starts) {
+		stages.query({ began, ended: 2, upTo: UP_TO }, (times) => void queued.push(times?.queue));
+	}
+	for (const { requestId } of posted) {
+		queries.resolve(requestId, [1, 1, 1, 1]);
+	}
+	assert.deepEqual(
+		queued,
+		starts.map((began) => 1 - began),
+	);
+});
+
 test('api: write stages: outstanding queries are bounded', () => {
 	const { stages, posted } = open();
 	let refused = 0;
 	for (let i = 0; i < 1_000; i++) {
-		stages.query({ began: 1, ended: 2, upTo: UP_TO }, () => {
+		stages.query({ began: 1, ended: 2, upTo: i as Index }, () => {
 			refused += 1;
 		});
 	}
