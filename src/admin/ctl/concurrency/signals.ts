@@ -1,4 +1,5 @@
 /** Signal handling for commands that must release something before they exit. */
+import { setMaxListeners } from 'node:events';
 import { anySignal } from '../../../clients/library/any-signal.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
@@ -6,6 +7,8 @@ const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 /** Returns an AbortSignal that is aborted on the first SIGINT or SIGTERM. A second signal of the same kind ends the process immediately. */
 export function untilSignal(): AbortSignal {
 	const controller = new AbortController();
+	// Each concurrent task of a command may listen. Older versions of Node, on which ctl also runs, warn at more than 10 listeners.
+	setMaxListeners(0, controller.signal);
 	for (const signal of SIGNALS) {
 		process.once(signal, () => controller.abort(signal));
 	}
