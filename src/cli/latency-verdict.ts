@@ -1,20 +1,21 @@
 /** Derives a --tuning recommendation from the measured RTTs and fsync latencies, and formats the report. */
 
 import type { Measured } from '../admin/preflight/fsync-latency.ts';
-import { ELECTION_MARGIN, FSYNCS_PER_ELECTION, HEARTBEATS_PER_ELECTION, RTTS_PER_ELECTION } from '../base/election-factors.ts';
+import { ELECTION_MARGIN, FSYNCS_PER_ELECTION, RTTS_PER_ELECTION } from '../base/election-factors.ts';
 import { quantile } from '../base/quantile.ts';
-import { TUNED_ELECTION_MILLISECONDS_MAX, TUNED_ELECTION_MILLISECONDS_MIN } from '../config/ticks.ts';
+import { TUNED_ELECTION_MILLISECONDS_MAX, TUNED_ELECTION_MILLISECONDS_MIN, TUNING_TICK_MILLISECONDS } from '../config/ticks.ts';
 import { PROFILES } from '../config/tuning-profile.ts';
+import { tunedTiming } from '../raft/tuning/timing.ts';
 
 const COLUMN = 12;
 const NOTE = 'Each URL: an HTTP round trip from this machine, with no disk write. fsync: one small write and its fdatasync on this machine.';
 
-/** Returns the shortest safe election timeout for the measured RTTs and fsync latencies, rounded up to a multiple of 10 ms. */
+/** Returns the shortest safe election timeout for the measured RTTs and fsync latencies, rounded up to a whole number of ticks. */
 export function electionTimeoutFor(links: readonly Measured[], fsync: Measured): number {
 	const rtt = Math.max(0, ...links.flatMap(({ values }) => values));
 	const need = ELECTION_MARGIN * (RTTS_PER_ELECTION * rtt + FSYNCS_PER_ELECTION * Math.max(0, ...fsync.values));
 	const within = Math.min(TUNED_ELECTION_MILLISECONDS_MAX, Math.max(TUNED_ELECTION_MILLISECONDS_MIN, need));
-	return Math.ceil(within / 10) * 10;
+	return Math.ceil(within / TUNING_TICK_MILLISECONDS) * TUNING_TICK_MILLISECONDS;
 }
 
 /** Returns the fastest --tuning profile whose election timeout is at least `electionMs`, or null if there is none. */
@@ -32,13 +33,14 @@ export function describeVerdict(links: readonly Measured[], fsync: Measured, bet
 		return [head, ...rows, '', 'No recommendation: at least one link and the disk must be measured.', NOTE, ''].join('\n');
 	}
 	const election = electionTimeoutFor([...links, ...between], fsync);
+	const heartbeat = tunedTiming(election / TUNING_TICK_MILLISECONDS).heartbeatTicks * TUNING_TICK_MILLISECONDS;
 	const profile = profileFor(election);
 	const fixed = profile === null ? `none has a long enough election timeout` : `--tuning=${profile}`;
 	return [
 		head,
 		...rows,
 		'',
-		`--tuning=auto would choose an election timeout of about ${election} ms and a heartbeat interval of ${Math.ceil(election / HEARTBEATS_PER_ELECTION)} ms.`,
+		`--tuning=auto would choose an election timeout of about ${election} ms and a heartbeat interval of ${heartbeat} ms.`,
 		`Fixed profile: ${fixed}.`,
 		'These measurements were made without load. Load and machine pauses increase latency; --tuning=auto adapts to that, but a fixed profile does not.',
 		NOTE,

@@ -24,6 +24,11 @@ test('cli: check latency: the fastest profile with a long enough timeout is chos
 	assert.deepEqual([150, 500, 501, 3_000, 3_001].map(profileFor), ['lan', 'lan', 'cloud', 'wan', null]);
 });
 
+test('cli: check latency: the heartbeat interval is a whole number of ticks, and at least 20 ms', () => {
+	const heartbeats = [0.2, 80].map((rtt) => /heartbeat interval of (\d+) ms/.exec(describeVerdict([link(rtt)], FSYNC))?.[1]);
+	assert.deepEqual(heartbeats, ['20', '40']);
+});
+
 test('cli: check latency: without measurements there is no recommendation', () => {
 	assert.match(describeVerdict([{ what: 'http://a', values: [], trouble: 'refused' }], FSYNC), /refused[\s\S]*No recommendation/);
 });
