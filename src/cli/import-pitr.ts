@@ -47,8 +47,9 @@ async function restore({ config, point, withoutAuth, bumpRevision }: RestoreArgu
 	if (point === null) {
 		const covered = await readCoverage(target);
 		const chains = await readChains(target, covered, restores);
-		const available = chains.length === 0 ? 'the target has no log archive' : describeCoverage(chains, covered);
-		throw new FatalError('bad_flag', `--from requires a backup name, or a recovery point given by --at TIME or --at-revision REVISION: ${available}`);
+		const available = chains.length === 0 ? 'the target has no log archive' : `the log archive covers ${describeCoverage(chains, covered)}`;
+		const choices = chains.length === 0 ? 'name a backup, such as latest' : 'add --at TIME or --at-revision REVISION, or name a backup';
+		throw new FatalError('bad_flag', `nothing was restored: ${available}; ${choices}`);
 	}
 	const progress = throttleProgress((done, of) =>
 		writeLine(`quorate: replayed ${done.toLocaleString('en')} of ${of.toLocaleString('en')} log entries`),

@@ -24,6 +24,8 @@ trap 'tail -n 5 *.log >&2' ERR
 mkdir machine1 machine2 machine3 machine4
 ready() { curl -s -o /dev/null --retry 100 --retry-delay 1 --retry-all-errors --fail "$1/health"; }
 stop() { for i in "$@"; do kill \${member[$i]}; wait \${member[$i]} || true; done; }
+# Debian's etcd is 3.4, for which the page says to use etcdctl.
+etcdutl() { etcdctl "$@"; }
 ctl() { etcdctl --endpoints http://10.0.0.1:2379 --command-timeout 30s "$@"; }
 keys() { ctl get --prefix '' | paste -s -d ' '; }
 v2keys() { curl -s 'http://10.0.0.1:2379/v2/keys/?recursive=true&sorted=true' | grep -oE '"(key|value)":"[^"]*"' | paste -s -d ' '; }

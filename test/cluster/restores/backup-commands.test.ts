@@ -99,6 +99,15 @@ test('backups: commands: a PITR import requires the key if the whole log archive
 	assert.match(stderr, /is encrypted: set --backup-key-file/);
 });
 
+test('backups: commands: an import without a recovery point fails, and shows what the log archive covers', async () => {
+	const target = makeTempDirectory('archive');
+	mkdirSync(join(target, FOLDER));
+	writeFileSync(join(target, nameOf({ kind: 'base', chain: chainName(0, 0), index: 1 as Index, revision: 7, time: 0 })), '');
+	const { code, stderr } = await runImport(['--from', target, '--data-dir', join(makeTempDirectory('restored'), 'data')]);
+	assert.equal(code, 2);
+	assert.match(stderr, /nothing was restored: the log archive covers 1970-\S+ \(revision 7\) to \S+; add --at TIME/);
+});
+
 test('backups: commands: importing a backup from its target leaves no temporary files next to the data directory', async () => {
 	const folder = makeTempDirectory('imported');
 	const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);

@@ -18,7 +18,8 @@ export const procedure = {
 		await operator.perform(first.adapt(/etcdctl [^`]*snapshot save quorate\.db/.exec(steps)[0]), { to: [first] });
 		await operator.stop(site.members);
 		for (const server of site.members) {
-			const restore = server.adapt(page('from-etcd.md').block('snapshot restore'));
+			// Debian's etcd is 3.4, which has no etcdutl.
+			const restore = server.adapt(page('from-etcd.md').block('snapshot restore').replace('etcdutl', 'etcdctl'));
 			await operator.changeFiles(server, `rm -rf ${server.dataDir} /mnt/wal/quorate.wal; cp ${site.workstation.home}/quorate.db .`);
 			Object.assign(server, {
 				program: 'etcd',
