@@ -17,7 +17,8 @@ export const STAGES: readonly Stage[] = [
 		name: 'queue',
 		label: 'queue',
 		what: "until the write reached this member's log (through the leader, on a follower)",
-		advice: 'The write waited for an election, or the member or its leader was busy with other requests, or short of CPU. `quorate ctl top` shows the load.',
+		advice:
+			'The write waited for an election, or the member or its leader was busy with other requests, or short of CPU. `quorate ctl top` shows the load.',
 	},
 	{
 		name: 'flush',
