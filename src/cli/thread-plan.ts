@@ -82,16 +82,15 @@ export function planComments(plan: ThreadPlan): string {
 	const width = Math.max(...threads.map(([name]) => name.length));
 	const isAutomatic = reasons.placement !== null || reasons.apiWorkers !== null;
 	const lines = [
-		'',
 		' The resulting threads:',
 		`   Placement:     ${placement}${why(reasons.placement)}`,
 		`   API workers:   ${workers.api}${why(reasons.apiWorkers)}`,
 		`   Watch workers: ${workers.watch}`,
 		...threads.map(([name, actors]) => `   Thread ${name.padEnd(width)} runs ${actors.join(', ')}`),
 		...(isAutomatic ? [` Automatic values are for this command's ${resources}. A member counts its own, within its container's limits.`] : []),
-		...warnings.map((warning) => ` ${warning}`),
 	];
-	return lines.map((line) => `#${line}\n`).join('');
+	// Scripts recognize a warning by its single #.
+	return [...warnings.map((warning) => `# ${warning}\n`), ...lines.map((line) => `##${line}\n`)].join('');
 }
 
 function threadsOf({ placement, groups }: ThreadPlan): readonly (readonly [name: string, actors: readonly string[]])[] {

@@ -27,7 +27,7 @@ for (const [flags, warningCount] of [
 		const starting = JSON.parse(member.lines.find((line) => line.includes('"msg":"starting"')) ?? '');
 		const reportOf = (threads: readonly string[], text: string): unknown => [threads.toSorted(), text.match(/gets? no work/g)?.length ?? 0];
 		const expected = [kernelThreads(member.pid), warningCount];
-		assert.deepEqual(reportOf(stdout.match(/(?<=^# +Thread )\S+/gm) ?? [], stdout), expected);
+		assert.deepEqual(reportOf(stdout.match(/(?<=^## +Thread )\S+/gm) ?? [], stdout), expected);
 		assert.deepEqual(reportOf(starting['thread-names'], member.lines.join()), expected);
 	});
 }

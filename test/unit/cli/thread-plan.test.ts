@@ -27,7 +27,7 @@ function checked(...flags: readonly string[]): string {
 
 test('cli: thread plan: an automatic value comes with its reason, and with the resources that were counted', () => {
 	const text = planComments(planOf('--cores=3'));
-	assert.match(text, /Placement: +single \(automatic: own needs 4 cores and 1 GiB\)\n# +API workers: +1 \(automatic: api shares its thread\)/);
+	assert.match(text, /Placement: +single \(automatic: own needs 4 cores and 1 GiB\)\n## +API workers: +1 \(automatic: api shares its thread\)/);
 	assert.match(text, /this command's 3 cores \(--cores\) and 2 GiB of memory/);
 });
 
