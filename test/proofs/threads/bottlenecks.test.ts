@@ -8,50 +8,42 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { quorateCtl } from '../../support/clients/quorate-ctl.ts';
-import { type Command, Driver } from '../../support/loads/driver.ts';
 import { quorateDoctor } from '../../support/members/doctor.ts';
 import { type Member, quorateCommand, startMember } from '../../support/members/member.ts';
 import { buildDashboard, ONE_TAB, openBrowser, reopenDashboard } from '../../support/monitoring/dashboard-page.ts';
 import { limitEachThread } from '../../support/processes/cpu-limits.ts';
+import { fanOut, keyRequests, type OpenWorkload } from './workloads.ts';
 
 const THREAD_CORES = 0.1;
 const GAIN_MIN = 1.5;
 const WARM_UP_SECONDS = 4;
 const MEASURED_SECONDS = 10;
-const KEYS = { prefix: '/keys/', keys: 1_000, valueBytes: 256 };
-const MANY_CLIENTS = { connections: 24, clients: 960 };
-const WATCHED = { prefix: '/watched/', keys: 10, valueBytes: 64 };
 
 interface Case {
 	readonly settings: readonly string[];
-	readonly connections: number;
-	readonly prepare: (endpoints: readonly string[]) => Command;
-	readonly load: Command;
+	readonly workload: OpenWorkload;
 	readonly what: RegExp;
 	/** Null if no setting may be advised. */
 	readonly advises: RegExp | null;
 }
 
-const fill = (): Command => ({ mode: 'fill', ...KEYS });
-const GETS = { connections: MANY_CLIENTS.connections, prepare: fill, load: { mode: 'get', ...KEYS, clients: MANY_CLIENTS.clients } } as const;
-const PUTS = { ...GETS, load: { ...GETS.load, mode: 'put' } } as const;
-const ONE_WORKER = ['placement: own', 'api-workers: 1'];
+const [GETS, PUTS] = [keyRequests('get'), keyRequests('put')];
+const API = { settings: ['placement: own', 'api-workers: 1'], what: /^The API worker api\/0 of m1 is saturated$/, advises: /^api-workers/ };
+const SINGLE = { settings: ['placement: single'], what: /^The only actor thread of m1 is saturated/, advises: /^placement: own/ };
 
 const CASES: Readonly<Record<string, Case>> = {
-	'an API worker with gets': { ...GETS, settings: ONE_WORKER, what: /^The API worker api\/0 of m1 is saturated$/, advises: /^api-workers/ },
-	'an API worker with puts': { ...PUTS, settings: ONE_WORKER, what: /^The API worker api\/0 of m1 is saturated$/, advises: /^api-workers/ },
-	'an API worker with one connection': { ...GETS, connections: 1, settings: ONE_WORKER, what: /api\/0 of m1 is saturated$/, advises: null },
+	'an API worker with gets': { ...API, workload: GETS },
+	'an API worker with puts': { ...API, workload: PUTS },
+	'an API worker with one connection': { ...API, workload: keyRequests('get', 1), advises: null },
 	'a watch worker': {
 		settings: ['placement: own', 'api-workers: 4'],
-		connections: 4,
-		prepare: (endpoints) => ({ mode: 'fleet', ...WATCHED, endpoints, connections: 48, watchers: 4_800, perStream: 100 }),
-		load: { mode: 'fleet-puts', ...WATCHED, clients: 1, awaitsEvents: true },
+		workload: fanOut,
 		what: /^The watch worker watch\/0 of m1 is saturated$/,
 		advises: /watch-workers/,
 	},
-	'the store': { ...PUTS, settings: ['placement: own', 'api-workers: 4'], what: /^The store actor of m1 is saturated$/, advises: null },
-	'single with gets': { ...GETS, settings: ['placement: single'], what: /^The only actor thread of m1 is saturated/, advises: /^placement: own/ },
-	'single with puts': { ...PUTS, settings: ['placement: single'], what: /^The only actor thread of m1 is saturated/, advises: /^placement: own/ },
+	'the store': { settings: ['placement: own', 'api-workers: 4'], workload: PUTS, what: /^The store actor of m1 is saturated$/, advises: null },
+	'single with gets': { ...SINGLE, workload: GETS },
+	'single with puts': { ...SINGLE, workload: PUTS },
 };
 
 buildDashboard();
@@ -68,22 +60,23 @@ function startFromFile(lines: readonly string[]): Promise<Member> {
 }
 
 /** Measures the requests per second. Then runs `diagnose` while the load goes on. */
-async function measure<T>({ connections, prepare, load }: Case, settings: readonly string[], diagnose?: (member: Member) => Promise<T>) {
-	const [member, driver] = [await startFromFile(settings), new Driver(1, null)];
+async function measure<T>(open: OpenWorkload, settings: readonly string[], diagnose?: (member: Member) => Promise<T>) {
+	const member = await startFromFile(settings);
+	const workload = await open(member);
 	let removeLimit = (): void => {};
 	try {
-		await driver.run({ mode: 'connect', endpoints: [member.clientUrl], connections });
-		await driver.run(prepare([member.clientUrl]));
 		// Compiling the code at a tenth of a core would take most of the measurement.
-		await driver.run({ ...load, seconds: WARM_UP_SECONDS });
+		await workload.run(WARM_UP_SECONDS);
 		removeLimit = limitEachThread(member.pid, THREAD_CORES);
-		const { requests, seconds } = await driver.run({ ...load, warmup: 1, seconds: MEASURED_SECONDS });
-		const running = diagnose && driver.run({ ...load, seconds: 600 });
-		const diagnosis = await diagnose?.(member).finally(() => driver.stopLoad());
-		await running;
-		return { perSecond: requests / seconds, diagnosis };
+		const perSecond = await workload.run(MEASURED_SECONDS);
+		const running = diagnose && workload.run(600);
+		const diagnosis = await diagnose?.(member).finally(() => {
+			workload.stop();
+			return running;
+		});
+		return { perSecond, diagnosis };
 	} finally {
-		driver.close();
+		workload.close();
 		removeLimit();
 		await member.stop();
 	}
@@ -91,9 +84,9 @@ async function measure<T>({ connections, prepare, load }: Case, settings: readon
 
 for (const [title, each] of Object.entries(CASES)) {
 	test(`threads: bottleneck: ${title} is named, and the advice works`, async (t) => {
-		const before = await measure(each, each.settings, async ({ clientUrl }) => {
+		const before = await measure(each.workload, each.settings, async ({ clientUrl }) => {
 			const [finding] = (await quorateDoctor(['--endpoints', clientUrl])).findings;
-			t.diagnostic(JSON.stringify(finding));
+			t.diagnostic(JSON.stringify(finding ?? null));
 			assert.match(finding?.what ?? 'no finding', each.what);
 			const { stdout } = await quorateCtl(clientUrl, ['top']);
 			assert.ok(stdout.includes(finding.what), stdout);
@@ -113,7 +106,7 @@ for (const [title, each] of Object.entries(CASES)) {
 			return;
 		}
 		assert.match(advised.join('\n'), each.advises, remedy);
-		const after = await measure(each, [...each.settings, ...advised]);
+		const after = await measure(each.workload, [...each.settings, ...advised]);
 		const gain = after.perSecond / before.perSecond;
 		t.diagnostic(`${advised.join(', ')}: ${Math.round(before.perSecond)} to ${Math.round(after.perSecond)} per second, ${gain.toFixed(2)} times`);
 		assert.ok(gain >= GAIN_MIN, `the throughput is ${gain.toFixed(2)} times as high`);
