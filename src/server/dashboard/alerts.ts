@@ -10,7 +10,7 @@ import type { Alert, ElectionState, LinkState, MemberRow, MemberState, SlowCause
 import type { Scrapes } from './alert-metrics.ts';
 import { inOrder } from './alert-order.ts';
 import { backupAlerts } from './backup-alerts.ts';
-import { saturatedActors } from './bottleneck-alerts.ts';
+import { outranksSaturation, saturatedActors } from './bottleneck-alerts.ts';
 import { certificateAlerts } from './certificate-alerts.ts';
 import type { Flood } from './floods.ts';
 import { brokenLinks, packetLoss, refusedUpgrades, reversedLinks } from './link-alerts.ts';
@@ -62,8 +62,9 @@ export function findAlerts({ members, causes: measured, floods, scrapes, now }: 
 		...spaceAlerts(members, states),
 		...outages,
 		...unpatchedAddons(states, nameOf),
-		...saturatedActors(running, nameOf),
-		...floods.map((flood) => floodAlert(flood, nameOf)),
+		...floods.filter((flood) => outranksSaturation(flood, members)).map((flood) => floodAlert(flood, nameOf)),
+		...saturatedActors(running, causes, nameOf),
+		...floods.filter((flood) => !outranksSaturation(flood, members)).map((flood) => floodAlert(flood, nameOf)),
 		...overloads(states, nameOf),
 		...packetLoss(running, namesOf),
 		...cpuShortage(running),

@@ -1,19 +1,29 @@
 /** The alert about a saturated actor. Each member diagnoses its own (bottleneck.ts), because the advice depends on its machine and its settings. */
-import type { Alert, Bottleneck, MemberRow } from '../../protocol/interfaces/dashboard-state.ts';
+import type { Alert, Bottleneck, MemberRow, SlowCause } from '../../protocol/interfaces/dashboard-state.ts';
+import type { Flood } from './floods.ts';
 
 /** A saturated member is slow to report, so reports up to this age count. */
 const AGE_MILLISECONDS_MAX = 10_000;
 
-/** Skips members that are short of CPU. All their threads seem saturated, and they have an alert of their own. */
-export function saturatedActors(members: readonly MemberRow[], nameOf: (id: string) => string): readonly Alert[] {
+/** Skips a member whose threads seem saturated because it is short of CPU or has a slow disk. Those causes have their own alerts. */
+export function saturatedActors(members: readonly MemberRow[], causes: readonly SlowCause[], nameOf: (id: string) => string): readonly Alert[] {
 	return members.flatMap(({ id, ageMs, state }): readonly Alert[] => {
 		const bottleneck = state?.load?.bottleneck ?? null;
 		if (bottleneck === null || ageMs > AGE_MILLISECONDS_MAX || state?.isShortOfCpu === true) {
 			return [];
 		}
-		const { cause, remedy } = bottleneck;
+		const { cause, remedy, settings } = bottleneck;
+		if (settings.length === 0 && causes.some((each) => each.member === id && each.cause === 'disk')) {
+			return [];
+		}
 		return [{ name: 'actorSaturated', severity: 'warning', member: id, what: titleOf(bottleneck, nameOf(id)), cause, remedy }];
 	});
+}
+
+/** Throttling a client is the first remedy only if other clients suffer, and no setting would give the member enough capacity for all. */
+export function outranksSaturation({ member, perSecond, allPerSecond }: Flood, members: readonly MemberRow[]): boolean {
+	const settings = members.find(({ id }) => id === member)?.state?.load?.bottleneck?.settings ?? [];
+	return allPerSecond > perSecond && settings.length === 0;
 }
 
 function titleOf({ threads, role }: Bottleneck, member: string): string {

@@ -21,6 +21,8 @@ export interface Flood {
 interface Sample {
 	/** From performance.now(). */
 	readonly at: number;
+	/** Undefined for a release before 0.9.0, whose load is computed from `busy`. */
+	readonly load: MemberState['load'];
 	/** Busy seconds since startup, by thread. */
 	readonly busy: ReadonlyMap<string, number>;
 	/** The number of pending writes. Because of batching, it jumps between zero and several hundred. */
@@ -48,7 +50,7 @@ export class Floods {
 	/** The members that were flooded at the last check. The lower `goesOn` thresholds apply to them. */
 	#flooded: ReadonlySet<string> = new Set();
 
-	record({ id, metrics }: MemberState, at: number): void {
+	record({ id, load, metrics }: MemberState, at: number): void {
 		const busy = new Map<string, number>();
 		for (const line of metrics) {
 			const [, thread, seconds] = (line.startsWith(BUSY_NAME) ? BUSY.exec(line) : null) ?? [];
@@ -59,7 +61,7 @@ export class Floods {
 		const known = (this.#samples.get(id) ?? []).filter((sample) => at - sample.at <= WINDOW_MILLISECONDS);
 		const pending = Number(metrics.find((line) => line.startsWith(PENDING))?.slice(PENDING.length) ?? 0);
 		const waited = metrics.reduce((sum, line) => sum + Number(WAITED.exec(line)?.[1] ?? 0), 0);
-		this.#samples.set(id, [...known, { at, busy, pending, waited }]);
+		this.#samples.set(id, [...known, { at, load, busy, pending, waited }]);
 	}
 
 	find(members: readonly MemberRow[]): readonly Flood[] {
@@ -70,7 +72,8 @@ export class Floods {
 			if (ageMs > AGE_MILLISECONDS_MAX || first === undefined || first.perSecond < Math.max(REQUESTS_PER_SECOND_MIN, SHARE_MIN * allPerSecond)) {
 				return [];
 			}
-			const busy = this.busyOf(id);
+			// A burst of a few seconds is no flood, so a member that diagnoses its own load must also have found a bottleneck.
+			const busy = state?.load?.bottleneck === null ? 0 : this.busyOf(id);
 			const pending = this.#pendingOf(id);
 			const phase = this.#flooded.has(id) ? 'goesOn' : 'begins';
 			return busy < BUSY_MIN[phase] && pending < PENDING_MIN[phase] ? [] : [{ member: id, ...first, allPerSecond, busy, pending }];
@@ -87,8 +90,13 @@ export class Floods {
 		return Math.round(Math.max(seen, span === null ? 0 : (span.last.waited - span.first.waited) / span.seconds));
 	}
 
-	/** The recent utilization of the member's busiest thread, from 0 to 1. */
+	/** The recent utilization of the member's busiest thread, from 0 to 1. Waiting for the disk does not count, because a WAL is always waiting. */
 	busyOf(member: string): number {
+		const load = this.#samples.get(member)?.at(-1)?.load;
+		if (load !== undefined) {
+			const shares = load?.threads.map(({ busy, working, waitingForCpu }) => (working === null ? busy : working + (waitingForCpu ?? 0)));
+			return Math.min(1, Math.max(0, ...(shares ?? [])));
+		}
 		const span = this.#spanOf(member);
 		if (span === null) {
 			return 0;

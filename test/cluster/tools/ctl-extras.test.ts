@@ -124,6 +124,10 @@ test('cluster: ctl: top shows the leader, and explain shows the stages of a writ
 	assert.match(await ctl(['top']), /LONGEST STAGE.* (queue|fsync|quorum|apply|response) \d+ %/s);
 });
 
+test("cluster: ctl: top names each member's busiest thread", async () => {
+	assert.match(await ctl(['top']), /BUSIEST THREAD\nm1 .* (actors|raft|log|store|peer|(api|watch)\/\d) \d+ %/);
+});
+
 test('cluster: ctl: bash completion lists the keys under a prefix', async () => {
 	await member.client.put('/complete/a/1', '');
 	await member.client.put('/complete/b', '');

@@ -166,6 +166,30 @@ export const OPERATIONS: ProveGroup = {
 			programs: [CC],
 			release: { minutes: 2, placement: 'own', environment: { HEALTHY_SECONDS: '40' } },
 		},
+		'thread-loads': {
+			shows: "with lists, gets, TLS handshakes, puts, watch fan-out and no load, each thread reports the kernel's figures within ten points",
+			files: ['test/proofs/threads/loads.test.ts'],
+			environment: {},
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 2, placement: 'own', isOptional: true },
+		},
+		bottlenecks: {
+			shows:
+				'with each thread limited to a tenth of a core, doctor, top and the dashboard name the saturated actor, and their advice raises the throughput by half. Needs root and an idle machine',
+			files: ['test/proofs/threads/bottlenecks.test.ts'],
+			environment: {},
+			programs: [GO],
+			release: { minutes: 6, isOptional: true },
+		},
+		'healthy-threads': {
+			shows: 'ten minutes of a moderate load, with a restart of the leader, cause no finding about threads. Needs an idle machine',
+			files: ['test/proofs/threads/healthy.test.ts'],
+			environment: { HEALTHY_SECONDS: '600' },
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 2, placement: 'own', environment: { HEALTHY_SECONDS: '90' }, isOptional: true },
+		},
 		resets: {
 			shows:
 				'ten resets of all peer traffic for 150 ms do not depose the leader, and ten killed leaders are replaced before the election timeout. Needs root',

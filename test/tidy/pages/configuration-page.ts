@@ -60,20 +60,35 @@ threads, under the names that \`top -H\` shows (up to 15 characters).
 
 ### Bottlenecks
 
-The dashboard and the metric \`quorate_actor_busy_seconds_total\` show the utilization of each thread. A thread that is busy
-most of the time is the bottleneck. \`npm run bench -- sweep\` compares the settings on your machine.
+While the member is under load, run \`quorate doctor\` or \`quorate top\`, or open the dashboard's Threads view. If a thread has
+been busy for 85% of the last five seconds, they report \`actorSaturated\`, with the lines for the configuration file:
+
+\`\`\`text
+The API worker api/0 of m1 is saturated: set "api-workers: 2" in its configuration file, and restart it
+\`\`\`
+
+Replace the line with that key, or add the line at the end. Without a configuration file, use the flag, as in
+\`--api-workers 2\`. Restart one member at a time, and check again under the same load,
+because another actor may be next. A setting is advised only if it should raise the throughput by half, and the member
+has the free cores and the memory for it.
 
 | Bottleneck | Typical cause | Remedy |
 |---|---|---|
-| The only thread, with \`--placement single\` | Any load on a small machine | Use a larger machine, or set \`--placement own\`. |
-| All API workers | TLS, reads, lists, JSON, many connections | Add cores, or raise \`--api-workers\`. |
-| One of several API workers | One busy connection, because a connection never moves to another worker | Open more connections in the client. |
+| The only thread, with \`--placement single\` | Any load on a small machine | Set \`--placement own\`, on at least four cores. |
+| All API workers | TLS, reads, lists, JSON, many connections | Raise \`--api-workers\`. |
+| One API worker | One busy connection, because a connection never moves to another worker | Open more connections in the client. |
 | \`watch\` | Many watchers or many events | Raise \`--watch-workers\`, up to the number of API workers, or use \`quorate grpc-proxy\`. |
 | \`store\` | Many writes, large transactions | Use a faster CPU. No setting helps, because one thread applies all writes. |
-| \`log\` | Slow fsyncs | Use a faster disk, or more concurrent writers, which share each fsync. |
 | \`raft\`, \`peer\` | Many writes replicated to many members | Use a faster CPU, or fewer members. |
 | No thread is saturated, but requests fail with \`too many requests\` | More requests in flight than one API worker accepts | Raise \`--lane-requests-max\`. |
 | Memory | Each thread has its own heap | Lower \`--api-workers\`, or set \`--placement single\`. |
+
+A busy thread is working, waiting for a CPU, or blocked on the disk. The \`log\` thread is normally blocked for most of the
+time, because one fsync follows another. That is no bottleneck unless the [disk is slow](../how-to/sizing.md#disk-latency).
+
+In Prometheus, a thread's load is the rate of \`quorate_thread_busy_seconds_total\`, which includes
+\`quorate_thread_cpu_seconds_total\` and \`quorate_thread_cpu_wait_seconds_total\`. On Linux, \`top -H\` and \`perf\` show the
+threads by name, such as \`raft\` and \`api/0\`. The thread of \`--placement single\` is named \`actors\`.
 `;
 
 export function configurationPage(): string {

@@ -220,3 +220,28 @@ test('dashboard alerts: a throttled member whose responses are late is short of 
 		['cpuSaturated', 'cpuSaturated', 'etcdMembersDown'],
 	);
 });
+
+/** A member whose API worker is saturated. */
+function saturated(settings: readonly string[], state: Partial<MemberState> = {}): MemberRow {
+	const bottleneck = { threads: ['api/0'], role: 'api', settings, cause: 'It is busy.', remedy: 'do this' };
+	return row('a', { load: { seconds: 5, threads: [], bottleneck, isUndecided: false }, ...state });
+}
+
+test('dashboard alerts: a saturated actor is named with its member, and has the remedy of its own diagnosis', () => {
+	const alerts = find([saturated(['api-workers: 2'])]).map(({ name, what, remedy }) => [name, what, remedy]);
+	assert.deepEqual(alerts, [['actorSaturated', 'The API worker api/0 of ma is saturated', 'do this']]);
+});
+
+test('dashboard alerts: a shortage of CPU or a slow disk explains a saturated actor', () => {
+	assert.deepEqual(namesOf([saturated([], { isShortOfCpu: true })]), ['cpuSaturated']);
+	const names = find([saturated([])], [{ member: 'a', cause: 'disk', milliseconds: 50 }]).map(({ name }) => name);
+	assert.deepEqual(names, ['slowDisk']);
+});
+
+test('dashboard alerts: a flood precedes a saturated actor only if it delays other clients and no setting helps', () => {
+	const first = (settings: readonly string[], allPerSecond: number): string | undefined => {
+		const floods = [{ member: 'a', address: '10.0.0.9', perSecond: 900, allPerSecond, busy: 1, pending: 0 }];
+		return findAlerts({ members: [saturated(settings)], causes: [], floods, scrapes: new Map(), now: NOW })[0]?.name;
+	};
+	assert.deepEqual([first([], 950), first([], 900), first(['api-workers: 2'], 950)], ['clientFlood', 'actorSaturated', 'actorSaturated']);
+});

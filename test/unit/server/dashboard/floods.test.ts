@@ -72,3 +72,22 @@ test('dashboard: floods: pending writes are derived from their latency, even if 
 		[100],
 	);
 });
+
+/** Returns the flooding clients of a member that reports the load of its only thread itself. */
+function findWithLoad(thread: { readonly busy: number; readonly working: number }, isBottleneck: boolean): readonly string[] {
+	const bottleneck = isBottleneck ? { threads: ['actors'], role: 'api', settings: [], cause: '', remedy: '' } : null;
+	const load = { seconds: 5, threads: [{ name: 'actors', actors: [], waitingForCpu: 0, ...thread }], bottleneck, isUndecided: false };
+	const member = { ...row([HOT], 0), state: { ...row([HOT], 0).state, load } };
+	const floods = new Floods();
+	floods.record(member.state, 0);
+	return floods.find([member]).map(({ address }) => address);
+}
+
+test('dashboard: floods: only a lasting bottleneck on a CPU counts, not a burst or a wait for the disk', () => {
+	const found = [
+		findWithLoad({ busy: 1, working: 1 }, true),
+		findWithLoad({ busy: 1, working: 1 }, false),
+		findWithLoad({ busy: 1, working: 0.2 }, true),
+	];
+	assert.deepEqual(found, [[HOT.address], [], []]);
+});
