@@ -86,10 +86,10 @@ async function openFeatures(context: ApiContext) {
 	const changes = openChanges(context);
 	const { account, callers, listen } = await prepareClientPort(context);
 	const diskGates = openDiskGates(context);
-	const v2 = config.enableV2 ? openV2(context, { changes, account, forwarding: diskGates.forwarding }) : [];
+	const diagnostics = await openDiagnostics(context);
+	const v2 = config.enableV2 ? openV2(context, { changes, account, forwarding: diskGates.forwarding, writes: diagnostics.writes }) : [];
 	const isReconciling = workerId === 0 && config.statefulset !== '';
 	const reconciler = isReconciling ? (await import('../src/services/statefulset/wiring.ts')).openReconciler(context) : null;
-	const diagnostics = await openDiagnostics(context);
 	const dashboard = await openWorkerDashboard(context, account.freshness, () => ({
 		...diagnostics.activity(),
 		migrationLag: migration.lag,

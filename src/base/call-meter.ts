@@ -19,6 +19,12 @@ export interface CallObserver {
 	ended(meter: CallMeter, request: Uint8Array, call: EndedCall): void;
 }
 
+/** Observes the end of every client write. */
+export interface WriteObserver {
+	/** `status` is the gRPC status code. */
+	ended(status: number, seconds: number): void;
+}
+
 export interface EndedCall {
 	readonly seconds: number;
 	/** The gRPC status code. */
@@ -30,6 +36,8 @@ export interface EndedCall {
 
 export class CallMeter {
 	watch: CallObserver | null = null;
+	/** Set if the method writes keys. */
+	writes: WriteObserver | null = null;
 	started = 0;
 	messagesReceived = 0;
 	bytesReceived = 0;
@@ -71,11 +79,14 @@ export class CallMeter {
 		return this.watch !== null && (seconds >= this.watch.floorSeconds || this.watch.samples > 0);
 	}
 
-	/** An out-of-range code is counted as 2 (UNKNOWN). */
-	end(code: number, seconds: number): void {
+	/** An out-of-range code is counted as 2 (UNKNOWN). `isReadOnly` is true for a transaction that contains no write. */
+	end(code: number, seconds: number, isReadOnly = false): void {
 		const at = code < this.handled.length ? code : 2;
 		this.handled[at] = (this.handled[at] as number) + 1;
 		this.seconds.observe(seconds);
+		if (!isReadOnly) {
+			this.writes?.ended(at, seconds);
+		}
 		for (const times of this.times) {
 			times.observe(at === 0, seconds);
 		}

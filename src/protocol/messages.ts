@@ -16,6 +16,7 @@ import type { FolderTotal } from '../state/usage/folder-totals.ts';
 import type { DefragmentFailure } from './defragment-messages.ts';
 import type { LeaderPlacementView } from './placement-view.ts';
 import type { TcpStats } from './tcp-stats.ts';
+import type { WriteHistory } from './write-history.ts';
 
 /** Consecutive log entries, as parallel arrays. Entry i has index first + i. */
 export interface EntryColumns {
@@ -405,7 +406,7 @@ export interface QueryResults {
 	readonly placement: LeaderPlacementView;
 	/** From the peer actor: traffic and latency statistics of the links to other members. */
 	readonly stats: PeerStats;
-	/** From the peer actor: the RTT history of the last hour and day. */
+	/** From the peer actor: the history of RTTs and of client writes for the last hour and day. */
 	readonly rtt_history: readonly RttHistory[];
 	/** From the peer actor: the body of the response to a ReverseCall, or null if there is none. */
 	readonly reverse_call: string | null;
@@ -540,6 +541,10 @@ export interface RttHistory {
 	readonly id: string;
 	readonly hour: RttSeries;
 	readonly day: RttSeries;
+	/** That member's client writes, if any are known. Releases before 0.9.0 omit it. */
+	readonly writes?: WriteHistory;
+	/** Unix milliseconds. Present only in the row of the reporting member itself, which has no RTTs. */
+	readonly clock?: number;
 }
 
 export interface PeerStats {

@@ -11,6 +11,7 @@ import type { OffloadJob, OffloadResult } from './offload-jobs.ts';
 import type { OutlineReceived } from './outline-messages.ts';
 import type * as t from './thread-messages.ts';
 import type * as w from './watch-messages.ts';
+import type { WritesMeasured } from './write-history.ts';
 
 /** The routing table between actors: Routes[sender][receiver] lists the allowed messages. Posting any other message is a compile error. */
 export interface Routes {
@@ -32,7 +33,12 @@ export interface Routes {
 			| QuorumFreeSpace
 			| StoreMoveSeen
 			| m.Query<'api', 'space' | 'defragment'>;
-		readonly peer: DiskChanged | m.ReverseCall | m.Query<'api', 'stats' | 'rtt_history'> | m.QueryResult<'state' | 'backups' | 'versions'>;
+		readonly peer:
+			| DiskChanged
+			| WritesMeasured
+			| m.ReverseCall
+			| m.Query<'api', 'stats' | 'rtt_history'>
+			| m.QueryResult<'state' | 'backups' | 'versions'>;
 	};
 	readonly raft: {
 		readonly log: m.Append | m.Fetch | m.Compact;

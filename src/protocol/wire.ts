@@ -58,6 +58,7 @@ export const WIRE = {
 	tenants_changed: { tag: 80, fields: [] },
 	storage_stall: { tag: 100, fields: ['milliseconds'] },
 	disk_changed: { tag: 101, fields: ['roomBytes', 'usableBytes', 'isSlow'] },
+	writes_measured: { tag: 206, fields: ['count', 'sumMilliseconds', 'maximumMilliseconds', 'failures'] },
 	quorum_free_space: { tag: 102, fields: ['roomBytes'] },
 	store_overdue: { tag: 103, fields: ['workerId', 'milliseconds'] },
 	restore_failed: { tag: 34, fields: ['index', 'term'] },

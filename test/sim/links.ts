@@ -205,6 +205,8 @@ export class SimLinks implements PeerLinks {
 		return { sent: none, received: none, members: [] };
 	}
 
+	noteWrites(): void {}
+
 	rttHistory(): [] {
 		return [];
 	}

@@ -13,6 +13,7 @@ import type { IncomingSnapshot, PeerEvents, PeerLinks } from '../../protocol/int
 import type { ArrivingSnapshot } from '../../protocol/interfaces/store-environment.ts';
 import type { PeerHash, RttHistory, SnapshotSpooled, SnapshotSpooling } from '../../protocol/messages.ts';
 import type { Inbox } from '../../protocol/routes.ts';
+import type { WriteTotals } from '../../protocol/write-history.ts';
 import type { PeerFeatures } from '../../raft/input.ts';
 import type { MemberProgress } from '../../raft/member-progress.ts';
 import type { Actor, Outbox } from '../actor.ts';
@@ -98,6 +99,9 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 			case 'disk_changed':
 				this.#disk = { roomBytes: message.roomBytes, usableBytes: message.usableBytes, isSlow: message.isSlow };
 				return;
+			case 'writes_measured':
+				this.#links.noteWrites(null, message);
+				return;
 			case 'discard_snapshot':
 				this.#links.discardSnapshot(message.path);
 				return;
@@ -176,6 +180,10 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 
 	onRttHistoryRequest(done: (history: readonly RttHistory[]) => void): void {
 		done(this.#links.rttHistory());
+	}
+
+	onWritesReported(from: Slot, totals: WriteTotals): void {
+		this.#links.noteWrites(from, totals);
 	}
 
 	onTransferRequest(from: Slot): void {

@@ -9,6 +9,7 @@
  *
  * One write is in flight at a time. Frames that arrive in the meantime wait in the queue, where they can be replaced or dropped.
  */
+import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { assert } from '../../base/assert.ts';
 import { copyBytes } from '../../base/bytes.ts';
@@ -36,10 +37,27 @@ export const WITNESSES_HEADER = 'x-quorate-witnesses';
 export const PROGRESS_HEADER = 'x-quorate-progress';
 /** A member that sets this header responds to storage probes (probes.ts). */
 export const STORAGE_PROBES_HEADER = 'x-quorate-storage-probes';
+/** A member that sets this header keeps a copy of its peers' write history (write-history.ts). */
+export const WRITE_HISTORY_HEADER = 'x-quorate-write-history';
 /** A random ID of the process, which distinguishes a member from its clone. Releases that send it also support reverse connections. */
 export const PROCESS_HEADER = 'x-quorate-process';
 /** The sender's --initial-advertise-peer-urls. They are only reported, and never dialed. */
 export const ADVERTISED_HEADER = 'x-quorate-advertised';
+
+/** Returns the headers that describe this process. Each call generates a new process ID. */
+export function streamHeadersOf(advertiseUrls: readonly string[], checkMilliseconds: number): Readonly<Record<string, string>> {
+	return {
+		[REPORTS_HEADER]: '1',
+		[PROMISES_HEADER]: '1',
+		[WITNESSES_HEADER]: '1',
+		[STORAGE_PROBES_HEADER]: '1',
+		[WRITE_HISTORY_HEADER]: '1',
+		[PROGRESS_HEADER]: String(checkMilliseconds),
+		[PROCESS_HEADER]: randomUUID(),
+		// The path of a Unix socket may contain characters that a header cannot.
+		[ADVERTISED_HEADER]: advertiseUrls.join(',').replace(/[^ -~]/g, '?'),
+	};
+}
 /** The body of the response with status 410. A proxy can send that status too, so the text is a part of the protocol. */
 export const REMOVED_REFUSAL = 'the member has been permanently removed from the cluster';
 

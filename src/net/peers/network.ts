@@ -3,7 +3,6 @@
  * other member: control (for heartbeats) and bulk (for log entries). Each connection carries messages in one direction, so no tie-break
  * is needed when two members dial each other at the same time. If only one of two members can dial, it opens the connections of both (reverse/).
  */
-import { randomUUID } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { assert, must } from '../../base/assert.ts';
@@ -17,22 +16,14 @@ import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { OutgoingSnapshot, PeerAddress, PeerEvents, PeerLinks } from '../../protocol/interfaces/peer-links.ts';
 import type { MemberHash, PeerCall, PeerStats, RttHistory } from '../../protocol/messages.ts';
 import { CHANNEL, type Channel } from '../../protocol/messages.ts';
+import type { WriteTotals } from '../../protocol/write-history.ts';
 import { updateCommandFor } from '../../state/members/moved.ts';
 import { removeGradually } from '../../storage/fs/remove-gradually.ts';
 import type { Refused } from '../tls/refusal-log.ts';
 import type { ProcessId } from './admission.ts';
 import type { PeerRequest } from './http-client.ts';
 import { PeerInbound } from './inbound.ts';
-import {
-	ADVERTISED_HEADER,
-	PROCESS_HEADER,
-	PROGRESS_HEADER,
-	PROMISES_HEADER,
-	processIdOf,
-	REPORTS_HEADER,
-	STORAGE_PROBES_HEADER,
-	WITNESSES_HEADER,
-} from './link.ts';
+import { PROCESS_HEADER, processIdOf, streamHeadersOf } from './link.ts';
 import { listenPeers, type PeerListenOptions } from './listen.ts';
 import { AppendMeter } from './meters.ts';
 import { OutgoingPeer } from './outgoing.ts';
@@ -48,6 +39,8 @@ import { OutgoingTransfer } from './snapshots/sender.ts';
 import { StrangerVerdict } from './strangers.ts';
 import { tcpMetrics } from './tcp-stats.ts';
 import { PeerTraffic, type Traffic } from './traffic.ts';
+import { WriteHistories } from './write-history.ts';
+import { WriteReports } from './write-reports.ts';
 
 export interface PeerNetworkOptions extends PeerListenOptions, RosterOptions {
 	/** The directory for incoming snapshots, created if missing. Snapshots left in it by a previous process are deleted. */
@@ -168,6 +161,8 @@ class UndiciPeerLinks implements PeerLinks {
 	#probedAt = Number.NEGATIVE_INFINITY;
 	readonly #received = new AppendMeter();
 	readonly #traffic: PeerTraffic;
+	readonly #writes: WriteHistories;
+	readonly #writeReports: WriteReports;
 	#events: PeerEvents | null = null;
 	#exitTimer: NodeJS.Timeout | null = null;
 	#isAwaitingConfirmation = false;
@@ -178,22 +173,17 @@ class UndiciPeerLinks implements PeerLinks {
 
 	constructor(options: PeerNetworkOptions) {
 		this.#options = options;
-		this.streamHeaders = {
-			[REPORTS_HEADER]: '1',
-			[PROMISES_HEADER]: '1',
-			[WITNESSES_HEADER]: '1',
-			[STORAGE_PROBES_HEADER]: '1',
-			[PROGRESS_HEADER]: String(options.timing.checkMilliseconds),
-			[PROCESS_HEADER]: randomUUID(),
-			// The path of a Unix socket may contain characters that a header cannot.
-			[ADVERTISED_HEADER]: options.advertiseUrls.join(',').replace(/[^ -~]/g, '?'),
-		};
+		this.streamHeaders = streamHeadersOf(options.advertiseUrls, options.timing.checkMilliseconds);
 		this.#traffic = new PeerTraffic(options.selfId);
+		// With this origin, the steps of all members begin together if their clocks agree.
+		const now = (): number => performance.timeOrigin + performance.now();
+		this.#writes = new WriteHistories(options.selfId, { now, sendToPeers: (totals) => this.#writeReports.send(this.#peers.values(), totals) });
 		this.roster = new PeerRoster(
 			options,
 			(guest) => this.#addOrUpdatePeer(guest),
 			(slot) => this.#peers.get(slot)?.listedProcess ?? null,
 		);
+		this.#writeReports = new WriteReports(this.roster, options.tls);
 		this.#strangerVerdict = new StrangerVerdict(options.restoredState, options.timing);
 		this.#checks = setInterval(() => this.#check(), options.timing.checkMilliseconds);
 	}
@@ -318,7 +308,16 @@ class UndiciPeerLinks implements PeerLinks {
 	}
 
 	rttHistory(): readonly RttHistory[] {
-		return [...this.#peers.values()].map((peer) => peer.rttHistory());
+		return this.#writes.withRtts([...this.#peers.values()].map((peer) => peer.rttHistory()));
+	}
+
+	noteWrites(member: Slot | null, totals: WriteTotals): void {
+		const peer = member === null ? undefined : this.#peers.get(member);
+		if (member === null) {
+			this.#writes.noteOwn(totals);
+		} else if (peer !== undefined) {
+			this.#writes.note(peer.address.id, totals);
+		}
 	}
 
 	metrics(): readonly Metric[] {
@@ -379,6 +378,7 @@ class UndiciPeerLinks implements PeerLinks {
 	close(): void {
 		this.#isClosed = true;
 		clearInterval(this.#checks);
+		this.#writeReports.close();
 		clearTimeout(this.#exitTimer ?? undefined);
 		this.cancelSnapshotPrefix();
 		for (const transfer of this.#snapshots.values()) {
@@ -543,6 +543,7 @@ class UndiciPeerLinks implements PeerLinks {
 	#removePeer(slot: Slot, peer: OutgoingPeer): void {
 		peer.close();
 		this.#peers.delete(slot);
+		this.#writes.forget(peer.address.id);
 		this.#reverseDialers.get(slot)?.close();
 		this.#reverseDialers.delete(slot);
 		this.#snapshots.get(slot)?.abort();

@@ -19,6 +19,7 @@ import { HourRtts, RecentRtts } from './rtt-stats.ts';
 import { STREAM_PATHS, type StreamRequest } from './server.ts';
 import { stateInRefusal } from './strangers.ts';
 import { TcpMeter } from './tcp-stats.ts';
+import { DAY_HISTORY, HOUR_HISTORY } from './time-steps.ts';
 import type { PeerTiming } from './timing.ts';
 import type { Traffic } from './traffic.ts';
 
@@ -42,8 +43,6 @@ export interface OutgoingPeerPorts {
 
 /** The check interval divided by this number is the RTT above which a probe counts as late: two heartbeat intervals (see peers/timing.ts). */
 const LATE_RTTS_PER_CHECK = 5;
-const HOUR_HISTORY = { stepMilliseconds: 10_000, stepsMax: 360 };
-const DAY_HISTORY = { stepMilliseconds: 300_000, stepsMax: 288 };
 /** How long the statistics report a clone after its last attempt to connect. */
 const CLONE_REPORT_MILLISECONDS = 3_600_000;
 /** A clone of an earlier release does not exit, and keeps dialing. */

@@ -11,6 +11,7 @@ import type { DiskState } from '../../protocol/disk-messages.ts';
 import type { LeaseRequest, LeaseResponse } from '../../protocol/interfaces/leader-leases.ts';
 import type { PeerEvents } from '../../protocol/interfaces/peer-links.ts';
 import type { PeerHash, RttHistory, RttSeries } from '../../protocol/messages.ts';
+import { totalsOf, type WriteHistory, type WriteStep, type WriteTotals } from '../../protocol/write-history.ts';
 import type { MemberProgress } from '../../raft/member-progress.ts';
 import { RESTORED_STATE_HEADER } from '../../state/members/restored-state.ts';
 import { SLOT_MAX } from '../../state/members/storage.ts';
@@ -41,6 +42,8 @@ export interface MemberFiles {
 
 /** Maximum number of data points in an RTT history from another member. */
 const STEPS_MAX = 1_000;
+/** A response has at most this many write histories, the member's own first. Each takes up to 20 kB, and http-client.ts limits a response's size. */
+const WRITE_HISTORIES_MAX = 5;
 /** A request or response without content. */
 type Empty = Readonly<Record<never, never>>;
 const NO_INPUT = { write: () => ({}), read: () => ({}) };
@@ -128,18 +131,42 @@ export const VERSIONS: PeerRpc<Empty, string> = {
 	check: (text) => (text.trim() === '' ? null : text),
 };
 
-/** Returns the member's RTT history for the last hour and the last day, as shown on the dashboard. */
+/** Reports the totals of the caller's recent client writes (write-history.ts). The response is empty. */
+export const WRITES: PeerRpc<WriteTotals, Empty> = {
+	method: 'POST',
+	path: '/raft/writes',
+	subject: 'write totals',
+	keepsConnection: true,
+	write: (totals) => ({ body: JSON.stringify(totals) }),
+	read: (body) => {
+		const { count, sumMilliseconds, maximumMilliseconds, failures } = parseObject(body) ?? {};
+		const step = [count, sumMilliseconds, maximumMilliseconds, failures];
+		return isWriteStep(step) ? totalsOf(step) : null;
+	},
+	handle: (events, totals, respond, from) => {
+		events.onWritesReported(from, totals);
+		respond({});
+	},
+	check: () => ({}),
+};
+
+/** Returns the member's history of RTTs and of client writes for the last hour and the last day, as shown on the dashboard. */
 export const RTT_HISTORY: PeerRpc<Empty, readonly RttHistory[]> = {
 	...NO_INPUT,
 	method: 'GET',
 	path: '/raft/past',
 	subject: 'RTT history',
 	keepsConnection: false,
-	handle: (events, _input, respond) => events.onRttHistoryRequest(respond),
+	handle: (events, _input, respond) =>
+		events.onRttHistoryRequest((rows) => {
+			const withoutCopy = ({ writes: _, ...row }: RttHistory): RttHistory => row;
+			respond(rows.map((row, i) => (i < WRITE_HISTORIES_MAX ? row : withoutCopy(row))));
+		}),
 	check: (text) =>
-		parseRows(text, ({ id, hour, day }) => {
+		parseRows(text, ({ id, hour, day, writes, clock }) => {
 			const [ofHour, ofDay] = [readSteps(hour), readSteps(day)];
-			return typeof id === 'string' && ofHour !== null && ofDay !== null ? { id, hour: ofHour, day: ofDay } : null;
+			const optional = { ...(isWriteHistory(writes) ? { writes } : {}), ...(isCount(clock, 0) ? { clock } : {}) };
+			return typeof id === 'string' && ofHour !== null && ofDay !== null ? { id, hour: ofHour, day: ofDay, ...optional } : null;
 		}),
 };
 
@@ -213,7 +240,7 @@ export const LEASES: PeerRpc<LeaseRequest, LeaseResponse> = {
 };
 
 /** The RPCs that server.ts serves. */
-export const PEER_RPCS = [PROGRESS, HASH, COMPACTION_HASH, TRANSFER, LEASES, STATE, BACKUPS, RTT_HISTORY, VERSIONS, DISK, MIGRATION_KEY];
+export const PEER_RPCS = [PROGRESS, HASH, COMPACTION_HASH, TRANSFER, LEASES, STATE, BACKUPS, RTT_HISTORY, WRITES, VERSIONS, DISK, MIGRATION_KEY];
 
 /** Earlier releases send no witness, or only its member and term. */
 function readWitness(value: unknown): LeaseRequest['witness'] {
@@ -297,6 +324,19 @@ function readSteps(value: unknown): RttSeries | null {
 
 function isRtts(value: unknown): value is readonly (number | null)[] {
 	return Array.isArray(value) && value.length <= STEPS_MAX && value.every((each) => each === null || typeof each === 'number');
+}
+
+function isWriteHistory(value: unknown): value is WriteHistory {
+	const isSeries = (series: unknown): boolean => {
+		const { stepMilliseconds, sinceNewest, steps } = isObject(series) ? series : {};
+		const hasSteps = Array.isArray(steps) && steps.length <= STEPS_MAX && steps.every((step) => step === null || isWriteStep(step));
+		return isCount(stepMilliseconds, 1) && typeof sinceNewest === 'number' && hasSteps;
+	};
+	return isObject(value) && isSeries(value['hour']) && isSeries(value['day']);
+}
+
+function isWriteStep(value: unknown): value is WriteStep {
+	return Array.isArray(value) && value.length === 4 && value.every((each) => Number.isFinite(each) && each >= 0);
 }
 
 function isSeconds(value: unknown): value is readonly number[] {

@@ -359,6 +359,35 @@ export interface LeaderRttHistory {
 	readonly day: RttSpan;
 }
 
+/** A time series of the client writes that each member served, one value per step, oldest first. It omits members before release 0.9.0. */
+export interface WriteSpan {
+	readonly stepMs: number;
+	/** Start of the first step, in Unix time. */
+	readonly from: number;
+	readonly members: readonly {
+		readonly id: string;
+		/** The number of successful writes, and their mean duration. */
+		readonly counts: readonly number[];
+		readonly means: readonly (number | null)[];
+		/** The duration of the slowest write, even if it failed. */
+		readonly maxima: readonly (number | null)[];
+		readonly failures: readonly number[];
+	}[];
+}
+
+export interface ClusterWriteHistory {
+	readonly hour: WriteSpan;
+	readonly day: WriteSpan;
+	/** How far the clock of each responding member is ahead of the clock of the member that serves the page. */
+	readonly clocks: readonly { readonly id: string; readonly aheadMs: number }[];
+}
+
+/** The response of /dashboard/past. */
+export interface PastState extends LeaderRttHistory {
+	/** Releases before 0.9.0 omit it. */
+	readonly writes?: ClusterWriteHistory;
+}
+
 export interface KeyRow {
 	/** Base64. */
 	readonly key: string;

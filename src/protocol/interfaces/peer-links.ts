@@ -8,6 +8,7 @@ import type { PeerFeatures } from '../../raft/input.ts';
 import type { MemberProgress } from '../../raft/member-progress.ts';
 import type { DiskState } from '../disk-messages.ts';
 import type { Channel, ClusterMember, MemberHash, PeerCall, PeerHash, PeerStats, RttHistory, SnapshotReceived } from '../messages.ts';
+import type { WriteTotals } from '../write-history.ts';
 import type { LeaseRequest, LeaseResponse } from './leader-leases.ts';
 import type { ArrivingSnapshot } from './store-environment.ts';
 
@@ -51,6 +52,8 @@ export interface PeerEvents {
 	onApiQuery(topic: 'state' | 'backups' | 'versions', about: number, done: (json: string) => void): void;
 	onDiskRequest(done: (disk: DiskState) => void): void;
 	onRttHistoryRequest(done: (history: readonly RttHistory[]) => void): void;
+	/** A peer reports the totals of its recent client writes. */
+	onWritesReported(from: Slot, totals: WriteTotals): void;
 	/** Called after a peer has reported that this member was removed from the cluster. The call is delayed so that pending responses can be sent. */
 	removed(): void;
 }
@@ -78,7 +81,9 @@ export interface PeerLinks {
 	callInReverse(call: PeerCall, done: (body: string | null) => void): void;
 	/** Returns the current link statistics, and starts new RTT probes. */
 	stats(): PeerStats;
-	/** Returns the RTT history of the last hour and day. */
+	/** Adds client writes to the history of a member. Null stands for this member, whose totals are also sent to the peers. */
+	noteWrites(member: Slot | null, totals: WriteTotals): void;
+	/** Returns the history of RTTs and of client writes for the last hour and day. */
 	rttHistory(): readonly RttHistory[];
 	discardSnapshot(path: string): void;
 }

@@ -28,6 +28,8 @@ export interface RpcCall extends RpcPeer {
 	onSent(done: () => void): void;
 	/** Sets the listener for a cancellation, a closed connection or a missed deadline. Not all transports support this. */
 	onCanceled?(listener: () => void): void;
+	/** Excludes a transaction without writes from the write latency. */
+	markReadOnly?(): void;
 	fail(status: number, message: string): void;
 	/** True if the client has canceled or the deadline has passed. Long-running work can then stop. */
 	readonly isOver: boolean;

@@ -105,6 +105,10 @@ export class AuditedCall implements RpcCall {
 		return this.#call.metadata(name);
 	}
 
+	markReadOnly(): void {
+		this.#call.markReadOnly?.();
+	}
+
 	succeed(response: Uint8Array, ...rest: readonly Uint8Array[]): void {
 		auditRequest(this.#audit, this.#request, '');
 		this.#call.succeed(response, ...rest);

@@ -1,12 +1,13 @@
-/** GET /dashboard/past: the leader's RTT history for the last hour and day (rtt-history.ts). Dashboards fetch it once, then append live data. */
+/** GET /dashboard/past: the RTTs (rtt-history.ts) and the write latency (write-history.ts) of the last hour and day. */
 
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
-import type { ElectionState } from '../../protocol/interfaces/dashboard-state.ts';
+import type { ElectionState, PastState } from '../../protocol/interfaces/dashboard-state.ts';
 import type { RttHistory } from '../../protocol/messages.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
 import { list } from '../../state/members/table.ts';
 import { type HttpRoute, methodRoute, sendJson } from '../http/router.ts';
 import { leaderRttHistory } from './rtt-history.ts';
+import { clusterWriteHistory } from './write-history.ts';
 
 export interface RttHistoryPorts {
 	readonly worker: ApiWorker & { fetchRttHistory(done: (history: readonly RttHistory[] | null) => void): void };
@@ -34,8 +35,12 @@ export function rttHistoryRoute(ports: RttHistoryPorts): HttpRoute {
 
 async function gather({ worker, memberId, fetchRttHistory, elections }: RttHistoryPorts): Promise<string> {
 	const own = (): Promise<readonly RttHistory[] | null> => new Promise((resolve) => worker.fetchRttHistory(resolve));
-	const reporters = worker.reader
-		.read(list)
-		.map(async (member) => ({ id: member.id, history: await (member.id === memberId ? own() : fetchRttHistory(member)) }));
-	return JSON.stringify(leaderRttHistory({ reporters: await Promise.all(reporters), elections: elections(), now: Date.now() }));
+	const fetches = worker.reader.read(list).map(async (member) => {
+		const history = await (member.id === memberId ? own() : fetchRttHistory(member));
+		return { id: member.id, history, receivedAt: Date.now() };
+	});
+	const reporters = await Promise.all(fetches);
+	const now = Date.now();
+	const past: PastState = { ...leaderRttHistory({ reporters, elections: elections(), now }), writes: clusterWriteHistory(reporters, now) };
+	return JSON.stringify(past);
 }

@@ -9,6 +9,8 @@ export interface MemberHistory {
 	readonly id: string;
 	/** Null if the member did not respond. */
 	readonly history: readonly RttHistory[] | null;
+	/** When the response arrived, in Unix milliseconds. The ages in `history` count from then. */
+	readonly receivedAt?: number;
 }
 
 interface HistoryInputs {
@@ -19,7 +21,7 @@ interface HistoryInputs {
 	readonly now: number;
 }
 
-const SPANS = { hour: { stepMs: 10_000, steps: 360 }, day: { stepMs: 300_000, steps: 288 } } as const;
+export const SPANS = { hour: { stepMs: 10_000, steps: 360 }, day: { stepMs: 300_000, steps: 288 } } as const;
 
 export function leaderRttHistory(inputs: HistoryInputs): LeaderRttHistory {
 	return { hour: spanOf('hour', inputs), day: spanOf('day', inputs) };

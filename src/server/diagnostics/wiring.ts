@@ -1,4 +1,4 @@
-/** Connects the observers of calls (slow calls, tracing and busy prefixes) and the /debug/ routes to an API worker. */
+/** Connects the observers of calls (slow calls, tracing, busy prefixes and write latency) and the /debug/ routes to an API worker. */
 
 import { randomBytes } from 'node:crypto';
 import { QUORATE_VERSION } from '../../base/version.ts';
@@ -16,13 +16,19 @@ import { repeat } from '../wiring.ts';
 import { BusyPrefixes } from './busy-prefixes.ts';
 import { mergeSlowLists, SlowCalls } from './slow-calls.ts';
 import { traceCalls } from './traced-calls.ts';
+import { WriteMeter } from './write-meter.ts';
 
 export async function openDiagnostics(context: ApiContext) {
-	const { config, self, workerId, worker, workers, logger } = context;
+	const { config, self, workerId, worker, workers, logger, executor, outbox, closed } = context;
 	const ports = { stages: worker.stages, logger, clock: processClock, wallClock: () => Date.now() };
 	const randomHex = (bytes: number): string => randomBytes(bytes).toString('hex');
 	const slow = new SlowCalls({ warningMilliseconds: config.warningUnaryRequestDuration }, { ...ports, randomHex });
 	const busy = new BusyPrefixes();
+	const writes = new WriteMeter((totals) => {
+		if (!closed.aborted) {
+			executor.run(() => outbox.post('peer', { kind: 'writes_measured', ...totals }));
+		}
+	});
 	repeat(context, () => {
 		slow.tick();
 		busy.tick();
@@ -35,6 +41,7 @@ export async function openDiagnostics(context: ApiContext) {
 	const profiles = config.enablePprof ? [pprofRoute(requestProfile)] : [];
 	return {
 		routes: [slowRoute(workerId, () => lists().then(mergeSlowLists)), vars, logLevelRoute(setLogLevel), ...profiles],
+		writes,
 		activity: () => ({ slow: slow.lists(), prefixes: [busy.counts()] }),
 		watch: (methods: readonly MeteredMethod[]): void => {
 			slow.watch(methods);
@@ -42,6 +49,7 @@ export async function openDiagnostics(context: ApiContext) {
 				traceCalls(methods, { ...ports, traces });
 			}
 			busy.watch(methods);
+			writes.watch(methods);
 		},
 		close: () => new Promise<void>((closed) => (traces === null ? closed() : traces.close(closed))),
 	};

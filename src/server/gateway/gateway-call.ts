@@ -44,6 +44,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 	#events: RpcStreamEvents | null = null;
 	#timer: NodeJS.Timeout | null = null;
 	#isOver = false;
+	#isReadOnly = false;
 	/** The request of a unary call, kept for slow-call diagnostics. */
 	#request: Uint8Array | null = null;
 	#responseBytes = 0;
@@ -99,6 +100,10 @@ export class GatewayCall implements RpcCall, RpcStream {
 		if (!this.#isOver) {
 			this.#finish(GRPC.ok);
 		}
+	}
+
+	markReadOnly(): void {
+		this.#isReadOnly = true;
 	}
 
 	onSent(done: () => void): void {
@@ -243,7 +248,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 		}
 		const meter = this.#method?.meter;
 		const seconds = (performance.now() - this.#begunAt) / MILLISECONDS_PER_SECOND;
-		meter?.end(status, seconds);
+		meter?.end(status, seconds, this.#isReadOnly);
 		if (this.#request !== null && meter?.isObserved(seconds) === true) {
 			const metadata = (name: string): string | null => this.metadata(name) ?? this.metadata(`grpcgateway-${name}`);
 			meter.watch?.ended(meter, this.#request, { seconds, status, responseBytes: this.#responseBytes, remoteAddress: this.remoteAddress, metadata });

@@ -115,6 +115,7 @@ function txn(context: KvContext, request: Uint8Array, call: RpcCall, identity: I
 		failMalformed(call);
 	} else if (isAccepted(call, validateTxn(operation, context.options.maxTxnOps))) {
 		if (isReadOnly(operation)) {
+			call.markReadOnly?.();
 			admitRead(context, { identity, operation, lookupKey: null }, call, () => {
 				context.scheduler.run(call, () => serveResponse(context, readSource(context, operation, identity), call));
 			});

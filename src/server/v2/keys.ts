@@ -5,8 +5,10 @@
 
 import type { IncomingMessage } from 'node:http';
 import { must } from '../../base/assert.ts';
+import type { WriteObserver } from '../../base/call-meter.ts';
+import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import type { ReadView } from '../../base/engine.ts';
-import { CODES } from '../../base/error-codes.ts';
+import { CODES, codeRow, GRPC } from '../../base/error-codes.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { MemoryPool } from '../../protocol/interfaces/memory-pool.ts';
@@ -36,6 +38,8 @@ export interface V2Options {
 	readonly writeRouting?: WriteRouting;
 	/** Counts reads for /v2/stats, if set. */
 	readonly reads?: ReadCounts;
+	/** Measures writes for the dashboard, if set. */
+	readonly writes?: WriteObserver;
 	/** Schedules large directory listings in time slices. If absent, they are served in one step. */
 	readonly listings?: ResponseScheduler;
 	/** The output pool, for large listings. */
@@ -224,7 +228,11 @@ function mutate(exchange: Admitted): void {
 		sendKeyError(exchange, { error: 'invalid_form', cause: CODES.request_too_large.text });
 	} else if (acceptOrRedirect({ ...exchange, routing: exchange.authorizer.routing(exchange.options.writeRouting) }, () => mutate(exchange))) {
 		const isShort = worker.disk.isShort && exchange.request.method !== 'DELETE';
+		const began = performance.now();
+		const measure = (code: number): void =>
+			options.writes?.ended(codeRow(code)?.grpc ?? GRPC.unknown, (performance.now() - began) / MILLISECONDS_PER_SECOND);
 		const done = (code: number, result: Uint8Array): void => {
+			measure(code);
 			if (code === CODES.ok.code) {
 				sendTreeResult(exchange, result);
 			} else {
@@ -236,6 +244,7 @@ function mutate(exchange: Admitted): void {
 			if (isAdmitted) {
 				exchange.authorizer.writer(worker).propose(COMMAND_KIND.v2, body, forResponse(exchange.response, done));
 			} else {
+				measure(CODES.disk_short.code);
 				sendRaftError(exchange, CODES.disk_short.code);
 			}
 		};

@@ -1,5 +1,6 @@
 /** Connects the v2 API to an API worker. */
 
+import type { WriteObserver } from '../../base/call-meter.ts';
 import { requestMillisecondsOf } from '../../config/ticks.ts';
 import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
 import { isV2Exposed } from '../auth/v2-exposure.ts';
@@ -8,7 +9,9 @@ import { repeat } from '../wiring.ts';
 import type { V2RoutesPorts } from './routes.ts';
 import { v2Routes } from './routes.ts';
 
-export function openV2({ config, worker, workers, readers, pools }: ApiContext, ports: Pick<V2RoutesPorts, 'changes' | 'account' | 'forwarding'>) {
+type OpenV2Ports = Pick<V2RoutesPorts, 'changes' | 'account' | 'forwarding'> & { readonly writes: WriteObserver };
+
+export function openV2({ config, worker, workers, readers, pools }: ApiContext, { writes, ...ports }: OpenV2Ports) {
 	const { namesByCertificate, v2AnonymousAccess: anonymousAccess } = config.auth;
 	const sizes = () => ({ ...readers.sizes(), v2Bytes: readers.v2Bytes() });
 	const quota = { quotaBytes: config.quotaBackendBytes, apiWorkers: config.apiLanes, sizes };
@@ -19,6 +22,7 @@ export function openV2({ config, worker, workers, readers, pools }: ApiContext, 
 		requestMilliseconds: requestMillisecondsOf(config),
 		namesByCertificate,
 		anonymousAccess,
+		writes,
 	};
 	return v2Routes({ ...ports, worker, workers, later: fairQueue.later, quota, pool: pools.output }, options);
 }

@@ -494,7 +494,7 @@ fullTest('dashboard: keys: v2 keys can be created, edited and deleted on any mem
 test('dashboard: latency: a paused follower turns red and raises an alert', async () => {
 	const [leader, follower] = [await cluster.leader(), await cluster.follower()];
 	const tab = browser.contexts()[0]?.pages()[0];
-	const plot = tab?.locator('.chart canvas');
+	const plot = tab?.locator('.collapsible .chart canvas');
 	let plotsBefore: number | undefined;
 	await tab?.route('**/dashboard/past', async (route) => {
 		await tab.getByRole('heading', { name: 'Network RTT from the leader' }).waitFor();

@@ -3,7 +3,7 @@
  * shares this stream, because browsers limit the connections per host. The stream is closed while the page is hidden.
  */
 import { useEffect, useState } from 'preact/hooks';
-import type { ClusterEvent, LeaderRttHistory } from '../../../protocol/interfaces/dashboard-state.ts';
+import type { ClusterEvent, ClusterWriteHistory, PastState } from '../../../protocol/interfaces/dashboard-state.ts';
 import type { TailBatch } from '../../../protocol/interfaces/key-tail.ts';
 import { emptyHistory, historyFrom, type RttHistory, withRttSample } from '../../status/rtt-history.ts';
 import { EMPTY_STREAM_STATE, rttSampleOf, type StreamState, withEvent } from '../../status/stream-state.ts';
@@ -18,6 +18,8 @@ export interface Live extends StreamState {
 	readonly isDisconnected: boolean;
 	/** Null until the history has been fetched. */
 	readonly rttHistory: RttHistory | null;
+	/** Null until the history has been fetched. */
+	readonly writeHistory: ClusterWriteHistory | null;
 	readonly tail: TailState;
 	/** Starts tailing the keys with this base64 prefix. Pass null to stop. */
 	readonly follow: (prefix: string | null) => void;
@@ -25,10 +27,13 @@ export interface Live extends StreamState {
 
 const SILENT_SECONDS = 3;
 const CLOCK_MILLISECONDS = 500;
+/** The events do not carry the write history, so it is fetched again once per step of its chart. */
+const HISTORY_MILLISECONDS = 10_000;
 
 export function useLive(): Live {
 	const [streamState, setStreamState] = useState<StreamState>(EMPTY_STREAM_STATE);
 	const [rttHistory, setRttHistory] = useState<RttHistory | null>(null);
+	const [writeHistory, setWriteHistory] = useState<ClusterWriteHistory | null>(null);
 	const [silentSeconds, setSilentSeconds] = useState(0);
 	const [isDisconnected, setDisconnected] = useState(false);
 	const [followed, follow] = useState<string | null>(null);
@@ -37,6 +42,7 @@ export function useLive(): Live {
 		let newest = streamState;
 		let newestHistory = rttHistory;
 		let isFetchingHistory = false;
+		let fetchedAt = 0;
 		let newestTail = NO_TAIL;
 		let receivedAt = performance.now();
 		setTail(NO_TAIL);
@@ -53,12 +59,16 @@ export function useLive(): Live {
 			setDisconnected(false);
 			const event = JSON.parse(data) as ClusterEvent;
 			newest = withEvent(newest, event, receivedAt);
-			if (event.isWhole) {
-				// The event holds the full state, so the stream has just started or has skipped events. Fetch the missed RTT history.
-				isFetchingHistory = true;
-				void fetchJson<LeaderRttHistory>('past').then((response) => {
-					isFetchingHistory = false;
-					newestHistory = typeof response === 'string' ? (newestHistory ?? emptyHistory(Date.now())) : historyFrom(response);
+			// If the event holds the full state, the stream has just started or has skipped events, so the RTT history has a gap.
+			if (event.isWhole || receivedAt - fetchedAt > HISTORY_MILLISECONDS) {
+				isFetchingHistory ||= event.isWhole;
+				fetchedAt = receivedAt;
+				void fetchJson<PastState>('past').then((response) => {
+					if (event.isWhole) {
+						isFetchingHistory = false;
+						newestHistory = typeof response === 'string' ? (newestHistory ?? emptyHistory(Date.now())) : historyFrom(response);
+					}
+					setWriteHistory((before) => (typeof response === 'string' ? before : (response.writes ?? null)));
 					show();
 				});
 			}
@@ -85,5 +95,5 @@ export function useLive(): Live {
 			clearInterval(clock);
 		};
 	}, [followed]);
-	return { ...streamState, rttHistory, tail, follow, silentSeconds, isDisconnected };
+	return { ...streamState, rttHistory, writeHistory, tail, follow, silentSeconds, isDisconnected };
 }

@@ -1,12 +1,12 @@
 /** The chart of RTTs between the leader and each member over the last hour or day, with markers for elections and restarts. */
 import type { ClusterState, RttSpan } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleIn, titleOf } from '../../status/member-title.ts';
+import { titleOf } from '../../status/member-title.ts';
 import { SPANS, type SpanName, stepsOf } from '../../status/rtt-history.ts';
 import type { Live } from '../data/live.ts';
 import { addressOf } from '../data/route.ts';
-import { Chart, type Mark } from '../parts/chart.tsx';
+import { Chart } from '../parts/chart.tsx';
 import { Choice } from '../parts/choice.tsx';
-import { electionsOf } from './elections.tsx';
+import { marksOf } from './marks.ts';
 
 interface RttHistoryProps {
 	readonly state: ClusterState;
@@ -28,32 +28,21 @@ export function RttHistoryView({ state, live, span, electionMs }: RttHistoryProp
 					</Choice>
 				))}
 			</h3>
-			{live.rttHistory === null ? <div class="chart" /> : <Plot state={state} series={live.rttHistory[span]} electionMs={electionMs} />}
+			{live.rttHistory === null ? <div class="chart" /> : <Plot state={state} live={live} series={live.rttHistory[span]} electionMs={electionMs} />}
 		</section>
 	);
 }
 
-interface PlotProps extends Pick<RttHistoryProps, 'state' | 'electionMs'> {
+interface PlotProps extends Pick<RttHistoryProps, 'state' | 'live' | 'electionMs'> {
 	readonly series: RttSpan;
 }
 
-function Plot({ state, series, electionMs }: PlotProps) {
+function Plot({ state, live, series, electionMs }: PlotProps) {
 	const at = Array.from({ length: stepsOf(series) }, (_, i) => (series.from + i * series.stepMs) / MILLISECONDS_PER_SECOND);
 	const lines = state.members.map((member) => {
 		const known = series.members.find(({ id }) => id === member.id);
 		return { label: titleOf(member), values: known?.medians ?? [], highs: known?.maxima ?? [] };
 	});
-	return <Chart at={at} lines={lines} limit={{ title: 'election timeout', value: electionMs }} marks={marksOf(state, series.from)} />;
-}
-
-/** `since` is in Unix milliseconds. */
-function marksOf({ members }: ClusterState, since: number): readonly Mark[] {
-	const won = electionsOf(members)
-		.filter(({ cause }) => cause !== 'boot')
-		.map(({ at, leader }) => ({ at, text: `${titleIn(members, leader)} elected` }));
-	const begun = members.flatMap((member) => (member.state === null ? [] : [{ at: member.state.startedAt, text: `${titleOf(member)} started` }]));
-	return [...won, ...begun]
-		.filter(({ at }) => at >= since)
-		.sort((a, b) => a.at - b.at)
-		.map(({ at, text }) => ({ at: at / MILLISECONDS_PER_SECOND, text }));
+	const marks = marksOf(state.members, live.writeHistory?.clocks ?? [], series.from);
+	return <Chart subject="Network RTT" at={at} lines={lines} limit={{ title: 'election timeout', value: electionMs }} marks={marks} />;
 }

@@ -1,4 +1,4 @@
-/** The Leader latency view: the write latency with its cause, and one RTT for each follower. All other figures are in collapsible sections. */
+/** The Leader latency view: the write latency with its cause and its history, and one RTT for each follower. The rest is in collapsible sections. */
 import type { Alert, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { showRoughly } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
@@ -14,6 +14,7 @@ import { ReadStages } from './read-stages.tsx';
 import { partsOf, type Replication, replicationOf } from './replication.ts';
 import { RttHistoryView } from './rtt-history-view.tsx';
 import { StarView } from './star-view.tsx';
+import { WriteHistoryView } from './write-history-view.tsx';
 import { writeLatencyOf } from './write-latency.ts';
 import { WriteStages } from './write-stages.tsx';
 import { WriteSummary } from './write-summary.tsx';
@@ -42,6 +43,7 @@ export function LatencyView({ state, live, alerts, params }: LatencyProps) {
 					</section>
 				)}
 			</div>
+			<WriteHistoryView state={state} history={live.writeHistory} span={SPANS.find((span) => span === params['writes']) ?? 'hour'} />
 			<Collapsible title="Writes" hint="Stages on each member">
 				{hasOtherVoters && <QuorumSummary replication={replication} />}
 				{leader !== null && <WriteStages leader={leader} replication={replication} live={live} />}

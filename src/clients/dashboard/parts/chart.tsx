@@ -1,28 +1,30 @@
-/** A time series chart with a logarithmic axis, a limit line and event markers. This is the only file that imports uPlot. */
+/** A time series chart with a logarithmic axis, a limit line, bars for failures and event markers. This is the only file that imports uPlot. */
 
 import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import { showRoughly, showTime } from '../../status/format.ts';
-import { placeLabels } from './mark-labels.ts';
+import { type Mark, placeLabels } from './mark-labels.ts';
 
 export interface ChartLine {
 	readonly label: string;
 	readonly values: readonly (number | null)[];
-	/** The maximum RTT in each point's time interval, drawn as a thin line. */
+	/** The maximum in each point's time interval, drawn as a thin line. */
 	readonly highs: readonly (number | null)[];
 }
 
-export interface Mark {
-	/** Unix seconds. */
-	readonly at: number;
-	readonly text: string;
-}
-
 interface ChartProps {
+	/** Names the chart for screen readers. */
+	readonly subject: string;
 	/** Unix seconds. */
 	readonly at: readonly number[];
 	readonly lines: readonly ChartLine[];
-	readonly limit: { readonly title: string; readonly value: number };
+	/** Without a limit, the axis fits the values. */
+	readonly limit?: { readonly title: string; readonly value: number };
+	/** The number of failures in each point's time interval. An interval with any is shaded. */
+	readonly failures?: readonly number[];
+	/** If set, the chart is redrawn when this object changes, instead of periodically. */
+	readonly source?: object;
+	readonly height?: number;
 	readonly marks: readonly Mark[];
 }
 
@@ -41,15 +43,26 @@ const MINUTE_SECONDS = 60;
 /** The width reserved for the labels at the ends of the lines. */
 const NAME_PIXELS = 72;
 const NAME_HEIGHT = 12;
+const FAILURE_COLOR = '#d9534f';
+/** Only for the legend. drawFailures() draws the bars. */
+const FAILURES_SERIES: uPlot.Series = {
+	label: 'failed',
+	scale: 'failures',
+	stroke: FAILURE_COLOR,
+	fill: `${FAILURE_COLOR}55`,
+	paths: () => null,
+	points: { show: false },
+};
 
 export function Chart(props: ChartProps) {
-	const { at, lines } = props;
+	const { subject, at, lines, failures, source, height = HEIGHT } = props;
 	const ref = useRef<HTMLDivElement>(null);
 	const plot = useRef<uPlot | null>(null);
 	const newest = useRef(props);
 	newest.current = props;
 	/** The time range that was last drawn. */
 	const drawn = useRef({ first: 0, last: Number.NEGATIVE_INFINITY });
+	const drawnSource = useRef<object | null>(null);
 	const names = lines.map(({ label }) => label).join('\n');
 	useEffect(() => {
 		const element = ref.current;
@@ -63,7 +76,8 @@ export function Chart(props: ChartProps) {
 		);
 		plot.current = made;
 		drawn.current = { first: 0, last: Number.NEGATIVE_INFINITY };
-		const fit = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height: HEIGHT }));
+		drawnSource.current = null;
+		const fit = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height }));
 		fit.observe(element);
 		return () => {
 			fit.disconnect();
@@ -73,13 +87,15 @@ export function Chart(props: ChartProps) {
 	}, [names]);
 	useEffect(() => {
 		const [first = 0, last = 0] = [at[0], Date.now() / 1_000];
-		if (first !== drawn.current.first || last - drawn.current.last >= Math.max(PAUSE_SECONDS_MIN, (last - first) * PAUSE_SHARE)) {
+		const isDue = first !== drawn.current.first || last - drawn.current.last >= Math.max(PAUSE_SECONDS_MIN, (last - first) * PAUSE_SHARE);
+		if (source === undefined ? isDue : source !== drawnSource.current) {
 			drawn.current = { first, last };
-			plot.current?.setData([[...at], ...lines.map(({ values }) => [...values])]);
+			drawnSource.current = source ?? null;
+			plot.current?.setData([[...at], ...lines.map(({ values }) => [...values]), ...(failures === undefined ? [] : [[...failures]])]);
 			showNewest(plot.current);
 		}
 	});
-	return <div class="chart" ref={ref} role="img" aria-label={`Network RTT of ${lines.map(({ label }) => label).join(', ')} over time`} />;
+	return <div class="chart" ref={ref} role="img" aria-label={`${subject} of ${lines.map(({ label }) => label).join(', ')} over time`} />;
 }
 
 /** Shows the latest values in the legend, unless the cursor is over the chart. */
@@ -95,7 +111,7 @@ function optionsOf(width: number, names: readonly string[], newest: () => ChartP
 	const axis = { stroke: textColor, grid: { stroke: '#8883', width: 1 }, ticks: { show: false } };
 	return {
 		width,
-		height: HEIGHT,
+		height: newest().height ?? HEIGHT,
 		series: [
 			{ label: 'Time', value: (_plot, seconds: number | null | undefined) => (seconds == null ? '' : showTime(1_000 * seconds)) },
 			...names.map((label, i) => ({
@@ -107,20 +123,26 @@ function optionsOf(width: number, names: readonly string[], newest: () => ChartP
 				points: { show: false },
 				value: (_plot: uPlot, value: number | null | undefined) => (value == null ? '–' : showRoughly(value)),
 			})),
+			...(newest().failures === undefined ? [] : [FAILURES_SERIES]),
 		],
 		axes: [
-			{ ...axis, space: 90, values: (_plot, splits) => timeLabels(splits) },
+			{
+				...axis,
+				space: 90,
+				size: (_plot, labels) => (labels?.some((label) => label.includes('\n')) ? 44 : 26),
+				values: (_plot, splits) => timeLabels(splits),
+			},
 			{
 				...axis,
 				size: 64,
-				splits: (plot) => DECADES.filter((value) => value <= (plot.scales['y']?.max ?? 0)),
+				splits: (plot) => DECADES.filter((value) => value >= (plot.scales['y']?.min ?? 0) && value <= (plot.scales['y']?.max ?? 0)),
 				filter: (_plot, splits) => splits,
 				values: (_plot, splits) => splits.map((value) => showDecade(value)),
 			},
 		],
-		scales: { x: { range: () => shownSeconds(newest()) }, y: { distr: 3, range: () => [LOWEST, newest().limit.value * HEADROOM] } },
+		scales: { x: { range: () => shownSeconds(newest()) }, y: { distr: 3, range: () => shownMilliseconds(newest()) } },
 		legend: { markers: { width: 2, dash: (_plot, series) => BORDERS[(series - 1) % BORDERS.length] ?? 'solid' } },
-		padding: [null, NAME_PIXELS, null, null],
+		padding: [8, NAME_PIXELS, null, null],
 		cursor: { drag: { x: false, y: false } },
 		hooks: { ready: [showNewest], draw: [(plot) => drawOverlays(plot, newest(), textColor())] },
 	};
@@ -129,7 +151,21 @@ function optionsOf(width: number, names: readonly string[], newest: () => ChartP
 /** Returns the time range of the x axis. If there are fewer than two points, as in a new cluster, the range is one minute. */
 function shownSeconds({ at }: ChartProps): [number, number] {
 	const last = at.at(-1) ?? Date.now() / 1_000;
-	return [at.length > 1 ? (at[0] ?? last) : last - MINUTE_SECONDS, last];
+	const [first = last, second = last] = at;
+	// Half a step on each side keeps the marks of the first and the last step in the chart.
+	const margin = (second - first) / 2;
+	return at.length > 1 ? [first - margin, last + margin] : [last - MINUTE_SECONDS / 2, last + MINUTE_SECONDS / 2];
+}
+
+/** Returns the range of the y axis. Without a limit, it begins at a power of ten and includes at least one more. */
+function shownMilliseconds({ lines, limit }: ChartProps): [number, number] {
+	if (limit !== undefined) {
+		return [LOWEST, limit.value * HEADROOM];
+	}
+	const known = lines.flatMap(({ values, highs }) => [...values, ...highs]).filter((value) => value !== null);
+	// The marks' labels are at the bottom, so some space remains below the lowest value.
+	const lowest = known.length === 0 ? 1 : Math.max(LOWEST, 10 ** Math.floor(Math.log10(Math.min(...known) / 2)));
+	return [lowest, Math.max(10 * lowest, ...known.map((value) => value * 1.5))];
 }
 
 function showDecade(milliseconds: number): string {
@@ -148,7 +184,7 @@ function timeLabels(splits: readonly number[]): string[] {
 	});
 }
 
-function drawOverlays(plot: uPlot, { at, lines, limit, marks }: ChartProps, textColor: string): void {
+function drawOverlays(plot: uPlot, { at, lines, limit, failures, marks }: ChartProps, textColor: string): void {
 	const { ctx, bbox } = plot;
 	const pixels = devicePixelRatio;
 	const bottom = bbox.top + bbox.height;
@@ -159,7 +195,12 @@ function drawOverlays(plot: uPlot, { at, lines, limit, marks }: ChartProps, text
 	ctx.clip();
 	ctx.font = `${11 * pixels}px system-ui, sans-serif`;
 	ctx.lineWidth = pixels;
-	for (const [i, { highs }] of lines.entries()) {
+	ctx.setLineDash([]);
+	drawFailures(plot, at, failures ?? []);
+	for (const [i, { values, highs }] of lines.entries()) {
+		ctx.fillStyle = COLORS[i % COLORS.length] ?? textColor;
+		ctx.globalAlpha = 1;
+		drawLonePoints(plot, at, values);
 		ctx.globalAlpha = 0.45;
 		ctx.strokeStyle = COLORS[i % COLORS.length] ?? textColor;
 		ctx.beginPath();
@@ -172,15 +213,18 @@ function drawOverlays(plot: uPlot, { at, lines, limit, marks }: ChartProps, text
 			isOn = high !== null;
 		}
 		ctx.stroke();
+		drawLonePoints(plot, at, highs);
 	}
 	ctx.globalAlpha = 1;
 	ctx.fillStyle = textColor;
 	ctx.textAlign = 'left';
-	const top = plot.valToPos(limit.value, 'y', true);
-	ctx.strokeStyle = '#d9534f';
-	ctx.setLineDash([5 * pixels, 4 * pixels]);
-	line(ctx, [bbox.left, top], [bbox.left + bbox.width, top]);
-	ctx.fillText(limit.title, bbox.left + 4 * pixels, top - 4 * pixels);
+	if (limit !== undefined) {
+		const top = plot.valToPos(limit.value, 'y', true);
+		ctx.strokeStyle = FAILURE_COLOR;
+		ctx.setLineDash([5 * pixels, 4 * pixels]);
+		line(ctx, [bbox.left, top], [bbox.left + bbox.width, top]);
+		ctx.fillText(limit.title, bbox.left + 4 * pixels, top - 4 * pixels);
+	}
 	ctx.strokeStyle = textColor;
 	ctx.setLineDash([2 * pixels, 2 * pixels]);
 	const labels = marks.map(({ at: time, text }) => ({ x: xOf(time), text, width: ctx.measureText(text).width }));
@@ -194,6 +238,29 @@ function drawOverlays(plot: uPlot, { at, lines, limit, marks }: ChartProps, text
 	}
 	ctx.restore();
 	drawNames(plot, lines);
+}
+
+function drawFailures(plot: uPlot, at: readonly number[], failures: readonly number[]): void {
+	const { ctx, bbox } = plot;
+	const width = Math.max(2 * devicePixelRatio, bbox.width / Math.max(1, at.length));
+	ctx.fillStyle = `${FAILURE_COLOR}55`;
+	for (const [step, count] of failures.entries()) {
+		if (count > 0) {
+			ctx.fillRect(plot.valToPos(at[step] ?? 0, 'x', true) - width / 2, bbox.top, width, bbox.height);
+		}
+	}
+}
+
+/** A value between two gaps is part of no line, and would be invisible. */
+function drawLonePoints(plot: uPlot, at: readonly number[], values: readonly (number | null)[]): void {
+	const { ctx } = plot;
+	for (const [step, value] of values.entries()) {
+		if (value !== null && values[step - 1] == null && values[step + 1] == null) {
+			ctx.beginPath();
+			ctx.arc(plot.valToPos(at[step] ?? 0, 'x', true), plot.valToPos(Math.max(LOWEST, value), 'y', true), 2.5 * devicePixelRatio, 0, 2 * Math.PI);
+			ctx.fill();
+		}
+	}
 }
 
 /** Draws each line's label at its end, moving labels down so that they do not overlap. */

@@ -1,4 +1,10 @@
-/** Places the labels of a chart's markers, so that they avoid each other and the edges. All values are in canvas pixels. */
+/** Places the labels of a chart's markers, so that they avoid each other and the edges. Positions are in canvas pixels. */
+
+export interface Mark {
+	/** Unix seconds. */
+	readonly at: number;
+	readonly text: string;
+}
 
 export interface MarkLabel {
 	/** The position of the marker's line. */

@@ -59,6 +59,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	#isReading = true;
 	#hasResponded = false;
 	#isOver = false;
+	#isReadOnly = false;
 	/** True if `send` returned false and the service is waiting for `drained`. Must be cleared only by `#maybeUnblock`, which calls `drained`. */
 	#isBlocked = false;
 	/** Null until the first streamed message. */
@@ -147,6 +148,10 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		if (!this.isOver) {
 			this.#finish(null, message.bytes);
 		}
+	}
+
+	markReadOnly(): void {
+		this.#isReadOnly = true;
 	}
 
 	onSent(done: () => void): void {
@@ -484,7 +489,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 			return;
 		}
 		const seconds = (this.#ports.now() - this.#options.openedAt) / MILLISECONDS_PER_SECOND;
-		meter.end(status, seconds);
+		meter.end(status, seconds, this.#isReadOnly);
 		if (request !== null && meter.isObserved(seconds)) {
 			const { remoteAddress } = this;
 			meter.watch?.ended(meter, request, { seconds, status, responseBytes, remoteAddress, metadata: (name) => this.metadata(name) });

@@ -1,0 +1,78 @@
+/** The chart of each member's write latency over the last hour or day, with the failed writes, and with markers for elections and restarts. */
+import type { ClusterState, ClusterWriteHistory, WriteSpan } from '../../../protocol/interfaces/dashboard-state.ts';
+import { showRoughly, showTime } from '../../status/format.ts';
+import { titleOf } from '../../status/member-title.ts';
+import { SPANS, type SpanName } from '../../status/rtt-history.ts';
+import { addressOf } from '../data/route.ts';
+import { Chart } from '../parts/chart.tsx';
+import { Choice } from '../parts/choice.tsx';
+import { marksOf } from './marks.ts';
+
+interface WriteHistoryProps {
+	readonly state: ClusterState;
+	readonly history: ClusterWriteHistory | null;
+	readonly span: SpanName;
+}
+
+const HEIGHT = 145;
+
+export function WriteHistoryView({ state, history, span }: WriteHistoryProps) {
+	const isMissing = (id: string): boolean => history?.hour.members.every((member) => member.id !== id) === true;
+	// The releases that do not report their threads' load do not record their writes either.
+	const unrecorded = state.members.filter((member) => member.state !== null && member.state.load === undefined && isMissing(member.id));
+	return (
+		<section class="write-history" aria-label="Write latency history">
+			<div class="row">
+				<h2>
+					Write latency <span class="faint">mean and maximum, last</span>
+				</h2>
+				{SPANS.map((each) => (
+					<Choice key={each} href={addressOf('latency', { writes: each })} isCurrent={each === span}>
+						{each}
+					</Choice>
+				))}
+				{history !== null && <Summary series={history[span]} />}
+			</div>
+			{history === null ? <div class="chart" /> : <Plot state={state} history={history} series={history[span]} />}
+			{unrecorded.length > 0 && (
+				<p class="faint note">Writes sent to {unrecorded.map(titleOf).join(', ')} are missing: releases before 0.9.0 do not record them.</p>
+			)}
+		</section>
+	);
+}
+
+function Plot({ state, history, series }: { readonly state: ClusterState; readonly history: ClusterWriteHistory; readonly series: WriteSpan }) {
+	const failures = failuresOf(series);
+	const at = failures.map((_, i) => (series.from + (i + 0.5) * series.stepMs) / 1_000);
+	const lines = state.members.map((member) => {
+		const known = series.members.find(({ id }) => id === member.id);
+		return { label: titleOf(member), values: known?.means ?? [], highs: known?.maxima ?? [] };
+	});
+	const marks = marksOf(state.members, history.clocks, series.from);
+	return <Chart subject="Write latency" at={at} lines={lines} failures={failures} marks={marks} source={series} height={HEIGHT} />;
+}
+
+function Summary({ series }: { readonly series: WriteSpan }) {
+	const timeOf = (step: number): string => showTime(series.from + step * series.stepMs);
+	const failures = failuresOf(series);
+	const failed = failures.reduce((sum, count) => sum + count, 0);
+	if (failed > 0) {
+		return (
+			<p class="bad" data-failed={failed}>
+				{failed === 1 ? '1 write failed,' : `${failed.toLocaleString()} writes failed, the last`} soon after{' '}
+				{timeOf(failures.findLastIndex((count) => count > 0))}.
+			</p>
+		);
+	}
+	const maxima = failures.map((_, step) => Math.max(0, ...series.members.map((member) => member.maxima[step] ?? 0)));
+	const slowest = Math.max(0, ...maxima);
+	return (
+		<p class="faint" data-failed={0}>
+			{slowest === 0 ? 'No writes.' : `None failed. The slowest took ${showRoughly(slowest)}, soon after ${timeOf(maxima.indexOf(slowest))}.`}
+		</p>
+	);
+}
+
+function failuresOf({ members }: WriteSpan): readonly number[] {
+	return (members[0]?.failures ?? []).map((_, step) => members.reduce((sum, { failures }) => sum + (failures[step] ?? 0), 0));
+}
