@@ -11,9 +11,9 @@ import { addressOf, parseRoute, type Route } from './data/route.ts';
 import { KeysView } from './keys/view.tsx';
 import { Headline } from './latency/headline.tsx';
 import { LatencyView } from './latency/view.tsx';
-import { ActorsView } from './load/actors-view.tsx';
 import { LoadView } from './load/view.tsx';
 import { SpaceView } from './space/view.tsx';
+import { ThreadsView } from './threads/view.tsx';
 
 const VIEWS = [
 	{ name: 'latency', title: 'Leader latency' },
@@ -116,7 +116,7 @@ function SecondaryView({ route: { view, params }, live, state, alerts }: ViewPro
 		case 'load':
 			return <LoadView state={state} live={live} params={params} />;
 		case 'actors':
-			return <ActorsView state={state} live={live} />;
+			return <ThreadsView state={state} live={live} params={params} />;
 		case 'keys':
 			return <KeysView writes={state.writes} live={live} params={params} />;
 		case 'space':

@@ -4,15 +4,16 @@ import { fileURLToPath } from 'node:url';
 import { delay } from '../eventually.ts';
 import { startCluster } from '../members/cluster.ts';
 import type { Member } from '../members/member.ts';
+import { makeLeader } from '../members/releases.ts';
 import { buildDashboard, expand, openBrowser, openDashboard, type View } from './dashboard-page.ts';
 
 const DOCS = fileURLToPath(new URL('../../../docs/images/', import.meta.url));
 const VIEWS: readonly View[] = ['latency', 'cluster', 'load', 'actors', 'keys', 'alerts', 'space'];
 /** Time for the charts and rates to collect data. */
-const WATCH_MS = 15_000;
+const WATCH_MS = 120_000;
 const PUT_PAUSE_MS = 20;
 const VIEWPORT = { width: 1_280, height: 800 };
-const OVERVIEW_VIEWPORT = { width: 1_000, height: 690 };
+const OVERVIEW_VIEWPORT = { width: 1_000, height: 830 };
 /** Folders for the space map, written only just before that view: the number of keys, and the bytes per value. */
 const FOLDERS = {
 	'/services/web/': [24, 900],
@@ -39,11 +40,18 @@ try {
 	const leader = await cluster.leader();
 	const { page } = await openDashboard(browser, leader.clientUrl);
 	await page.setViewportSize(OVERVIEW_VIEWPORT);
-	await page.emulateMedia({ colorScheme: 'dark' });
+	await page.emulateMedia({ colorScheme: 'light' });
 	const end = performance.now() + WATCH_MS;
+	// An election halfway through gives the history a marker.
+	let hasMoved = false;
 	for (let i = 0; performance.now() < end; i++) {
-		await leader.client.put(`/services/${SERVICES[i % SERVICES.length]}/${i % 8}`, JSON.stringify({ host: `10.0.0.${i % 8}`, port: 8_080 }));
+		const { client } = cluster.members[i % cluster.members.length] ?? leader;
+		await client.put(`/services/${SERVICES[i % SERVICES.length]}/${i % 8}`, JSON.stringify({ host: `10.0.0.${i % 8}`, port: 8_080 }));
 		await delay(PUT_PAUSE_MS);
+		if (!hasMoved && end - performance.now() < WATCH_MS / 2) {
+			hasMoved = true;
+			await makeLeader(cluster, await cluster.follower());
+		}
 	}
 	await page.screenshot({ path: `${DOCS}dashboard-overview.png` });
 	await page.setViewportSize(VIEWPORT);

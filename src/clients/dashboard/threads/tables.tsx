@@ -1,5 +1,5 @@
-/** The Threads view: the utilization of each member's actors (components) and threads, for finding the bottleneck. */
-import type { ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
+/** The tables of the Threads view: the utilization, messages and event loop iterations of each member's actors (components) and threads. */
+import type { ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { showMs, showRate } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
 import { increases, quantileMs, type Scrape, samplesOf } from '../../status/metric-lines.ts';
@@ -7,19 +7,23 @@ import type { Live } from '../data/live.ts';
 import { ratesOf, Sparkline } from '../parts/sparkline.tsx';
 import { Table } from '../parts/table.tsx';
 
-export function ActorsView({ state, live }: { readonly state: ClusterState; readonly live: Live }) {
+export function ThreadTables({ state, live }: { readonly state: ClusterState; readonly live: Live }) {
 	return (
 		<>
 			{state.members.map((member) => (
-				<Member key={member.id} title={`${titleOf(member)}${member.isStale ? ' (stale)' : ''}`} scrapes={live.scrapes.get(member.id) ?? []} />
+				<Member key={member.id} title={`${titleOf(member)}${noteOn(member)}`} scrapes={live.scrapes.get(member.id) ?? []} />
 			))}
 			<p class="faint">
-				An actor is a component of the member (raft, log, store, peer, api or watch) that runs on one of its threads. Utilization is the share of time
-				spent working, over up to one minute. An actor near 100 % is the bottleneck: give it its own thread (--placement), or add workers
-				(--api-lanes, --watch-lanes). The number of queued messages is a current value, not an average.
+				An actor is a component of the member (raft, log, store, peer, api or watch) that runs on one of its threads. The options placement,
+				api-workers and watch-workers determine the threads. Utilization is the share of time in which an actor was busy, over up to one minute. The
+				number of queued messages is a current value, not an average.
 			</p>
 		</>
 	);
+}
+
+function noteOn({ isStale, state }: MemberRow): string {
+	return isStale ? ' (stale)' : state !== null && state.load === undefined ? ` (quorate ${state.version} understates the utilization)` : '';
 }
 
 const COLUMNS = [
