@@ -145,10 +145,8 @@ test('dashboard: write history: a cluster with slow disks', async (t) => {
 	await t.test("the members' clock offsets are reported, for the marks of elections", async () => {
 		const { writes } = (await (await fetch(`${follower.clientUrl}/dashboard/past`)).json()) as PastState;
 		const hours = ids.map((id) => Math.round((writes?.clocks.find((clock) => clock.id === id)?.aheadMs ?? Number.NaN) / 3_600_000));
-		assert.deepEqual(
-			hours.map((each) => each - (hours[0] ?? 0)),
-			[0, -2, 0],
-		);
+		const [m1 = 0, m2 = 0, m3 = 0] = hours;
+		assert.ok(m2 === m1 - 2 && m3 === m1, `offsets in hours: ${hours.join()}`);
 	});
 
 	await t.test("the leader's writes remain after it has died, and after it has restarted", async () => {
