@@ -24,6 +24,8 @@ const FAILED_WARNING = 0.01;
 const FAILED_CRITICAL = 0.05;
 /** Without this minimum, a single failure among five requests would raise an alert. */
 const FAILED_CALLS_MIN = 3;
+/** An alert about failures ends this long after the last one. A client whose requests time out fails once in about seven seconds. */
+const FAILURE_AGE_MILLISECONDS_MAX = 10_000;
 const SERVER_FAILURES: Failures = {
 	codes: new Set(['Unknown', 'Internal', 'Unavailable', 'DataLoss', 'DeadlineExceeded']),
 	verb: 'failing',
@@ -63,7 +65,7 @@ export function metricAlerts(member: MemberRow, scrapes: readonly Scrape[]): rea
 	const rates = isLong(span)
 		? [...disks(member, span), ...backgroundWrites(member, span), ...proposals(member, span), ...logArchive(member, span.last)]
 		: [];
-	return [...failedCalls(member, span, SERVER_FAILURES), ...rates];
+	return [...failedCalls(member, scrapes, SERVER_FAILURES), ...rates];
 }
 
 /** The most important kind comes first. */
@@ -71,20 +73,22 @@ export function metricNotices(members: readonly MemberRow[], scrapes: Scrapes): 
 	const measured = members.flatMap((member) => {
 		const own = scrapes.get(member.id) ?? [];
 		const span = spanOf(own);
-		return span !== null && isLong(span) ? [{ member, span, middle: own[Math.floor(own.length / 2)] ?? span.last }] : [];
+		return span !== null && isLong(span) ? [{ member, own, span, middle: own[Math.floor(own.length / 2)] ?? span.last }] : [];
 	});
 	return [
-		...measured.flatMap(({ member, span }) => failedCalls(member, span, REJECTIONS)),
+		...measured.flatMap(({ member, own }) => failedCalls(member, own, REJECTIONS)),
 		...measured.flatMap(({ member, span }) => slowCalls(member, span)),
 		...measured.flatMap(({ member, span, middle }) => growth(member, span, middle)),
 		...members.flatMap(fragmented),
 	];
 }
 
-/** True if any request failed between the scrapes, even if too few did for an alert. */
-export function hasFailedCalls(scrapes: readonly Scrape[]): boolean {
-	const span = spanOf(scrapes);
-	return span !== null && [...callsOf(span, SERVER_FAILURES.codes).values()].some((calls) => calls > 0);
+/** True if any request has failed recently, even if too few have for an alert. */
+export function hasFailedCalls(scrapes: readonly Scrape[], { codes }: Failures = SERVER_FAILURES): boolean {
+	const now = scrapes.at(-1)?.at ?? 0;
+	const first = scrapes.findLastIndex(({ at }) => now - at >= FAILURE_AGE_MILLISECONDS_MAX);
+	const span = spanOf(scrapes.slice(Math.max(0, first)));
+	return span !== null && [...callsOf(span, codes).values()].some((calls) => calls > 0);
 }
 
 function spanOf(scrapes: readonly Scrape[]): Span | null {
@@ -104,7 +108,12 @@ function callsOf({ first, last }: Span, codes: ReadonlySet<string> | null = null
 }
 
 /** Raises one alert for all affected methods, because they usually have one cause. */
-function failedCalls(member: MemberRow, span: Span, { codes, verb, causes }: Failures): readonly Alert[] {
+function failedCalls(member: MemberRow, scrapes: readonly Scrape[], failures: Failures): readonly Alert[] {
+	const { codes, verb, causes } = failures;
+	const span = spanOf(scrapes);
+	if (span === null || !hasFailedCalls(scrapes, failures)) {
+		return [];
+	}
 	const all = callsOf(span);
 	const failing = [...callsOf(span, codes)]
 		.map(([method, failed]) => ({ method, failed, share: failed / (all.get(method) ?? failed) }))

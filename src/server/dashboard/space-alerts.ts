@@ -43,8 +43,9 @@ function noSpace(raisers: readonly string[], members: readonly MemberRow[]): rea
 			remedy: `free ${listOf(short.map((member) => `${missingSpace(member.state)} on the disk of ${titleOf(member)}`))}, by removing other files or enlarging the disk`,
 		});
 	}
-	// All members hold the same keys, so one full store is enough to name.
-	const full = fullStores.find(({ id }) => raisers.includes(id)) ?? fullStores[0];
+	// All members hold the same keys, so one full store is enough to name. Preferring the leader keeps the name while more members raise the alarm.
+	const raised = fullStores.filter(({ id }) => raisers.includes(id));
+	const full = raised.find(({ state }) => state?.role === 'leader') ?? raised[0] ?? fullStores[0];
 	if (full?.state != null) {
 		const cause = `${REJECTS} It uses ${sizes(full.state)} of its quota. ${CLEARS}`;
 		alerts.push({ ...about, member: full.id, what: `The store of ${titleOf(full)} is full`, cause, remedy: QUOTA_REMEDY });

@@ -1,120 +1,159 @@
-/** The dashboard, in a browser, and doctor must tell a bad network from a busy member. Screenshots are kept in test/results. */
+/**
+ * Provokes each cause of trouble (diagnosis-causes.ts) while clients run. The first finding of the dashboard, in a browser, and of doctor must name the
+ * cause and the member, and no finding may be left after the repair. CAUSES=slow-disk,cpu selects causes, and `none` is the healthy cluster.
+ * Screenshots are kept in test/results.
+ */
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
+import type { Finding } from '../../../src/admin/doctor/finding.ts';
 import { delay, eventually } from '../../support/eventually.ts';
 import { quorateDoctor } from '../../support/members/doctor.ts';
-import { type Member, PLACEMENT } from '../../support/members/member.ts';
+import { PLACEMENT } from '../../support/members/member.ts';
 import { OpenStream } from '../../support/monitoring/dashboard-events.ts';
-import { buildDashboard, ONE_TAB, openBrowser, reopenDashboard } from '../../support/monitoring/dashboard-page.ts';
-import type { PacketNetwork } from '../../support/network/packet-network.ts';
-import { withShapedCluster } from '../../support/network/shaped-cluster.ts';
+import { buildDashboard } from '../../support/monitoring/dashboard-page.ts';
+import { CAUSES, type Cause } from '../../support/monitoring/diagnosis-causes.ts';
+import { type Scene, withScene } from '../../support/monitoring/diagnosis-scene.ts';
 
+interface Headline {
+	/** `good` if the page shows "Healthy". */
+	readonly name: string;
+	readonly what: string;
+}
+
+const NO_CAUSE = 'none';
+const SELECTED = process.env['CAUSES']?.split(',') ?? [...Object.keys(CAUSES), NO_CAUSE];
 const HEALTHY_MS = 1_000 * Number(process.env['HEALTHY_SECONDS'] ?? 40);
 const NOTICED_MS = 90_000;
-const WRITE_PAUSE_MS = 20;
-/** Starting a browser takes all CPUs, and members report the waits of the last five seconds. */
-const SETTLE_MS = 10_000;
+/** Less than a minute, so that no finding can last for the whole of a one-minute window. */
+const REPAIRED_MS = 40_000;
+const SAMPLE_MS = 500;
+/** A headline counts once it has been shown for this many samples in a row. */
+const STEADY_SAMPLES = 6;
+/** The page is updated once per second, from reports that are up to a second old. */
+const FAILING_SECONDS_MAX = 4;
 const RESULTS = join(import.meta.dirname, '../../results');
-const BLAME = /^(packetLoss|slowNetwork|etcdMemberCommunicationSlow|upgradeRefused|cpuSaturated|memberBusy)$/;
-const FLAGS = { 'election-timeout': '5000' };
-
-interface Scene {
-	readonly leader: Member;
-	readonly follower: Member;
-	readonly members: readonly Member[];
-	readonly network: PacketNetwork;
-	readonly page: Page;
-}
+/** A page script, so that the name and the text are from the same update. */
+const READ_HEADLINE = `((headline) => ({ name: headline.dataset.headline, what: headline.querySelector('strong').textContent }))(document.querySelector('[data-headline]'))`;
 
 buildDashboard();
 
-/** Three members that are 2 ms apart, with a writer and an open dashboard. */
-function withScene(name: string, work: (scene: Scene) => Promise<void>): Promise<void> {
-	return withShapedCluster(3, { flags: FLAGS }, async (cluster, network) => {
-		await network.shape({ roundTrip: 2 });
-		const [leader, follower, browser] = [await cluster.leader(), await cluster.follower(), await openBrowser(ONE_TAB)];
-		const writer = setInterval(() => leader.client.put('key', 'value').catch(() => {}), WRITE_PAUSE_MS);
-		try {
-			const { page } = await reopenDashboard(browser, leader.clientUrl);
-			await delay(SETTLE_MS);
-			await work({ leader, follower, members: cluster.members, network, page }).finally(() =>
-				page.screenshot({ path: join(RESULTS, `diagnosis-${name}-${PLACEMENT}.png`) }),
-			);
-		} finally {
-			clearInterval(writer);
-			await browser.close();
-		}
-	});
+function headlineOf(page: Page): Promise<Headline> {
+	return page.evaluate(READ_HEADLINE);
 }
 
-async function blamedByDoctor({ clientUrl }: Member): Promise<readonly string[]> {
-	const { findings } = await quorateDoctor(['--endpoints', clientUrl]);
-	return findings.filter(({ name }) => BLAME.test(name)).map(({ what }) => what);
+/** Queries a member that does not serve the page, so that doctor cannot use measurements that the page has started. */
+async function findingsOfDoctor({ followers: [, { member }] }: Scene): Promise<readonly Finding[]> {
+	return (await quorateDoctor(['--endpoints', member.clientUrl])).findings;
 }
 
-/** Waits until the diagram has the text at some member, and returns all members that have it. */
-async function markedWith(page: Page, text: RegExp): Promise<readonly string[]> {
-	const names = page.locator('.dot', { hasText: text }).locator('.name');
-	const read = (): Promise<string[] | false> => names.allTextContents().then((found) => found.length > 0 && found);
-	return eventually(read, { what: `the mark ${text}`, withinMs: NOTICED_MS, everyMs: 1_000 });
+/** As doctor prints it. */
+function statementOf({ where, what }: Finding): string {
+	return where === '' || what.includes(where) ? what : `${where}: ${what}`;
 }
 
-/** Limits a process to 2 % of a CPU with a cgroup (v1 or v2), until the returned function is called. */
-function limitCpu({ pid }: Member): () => void {
-	const isV1 = existsSync('/sys/fs/cgroup/cpu/cpu.cfs_quota_us');
-	const root = isV1 ? '/sys/fs/cgroup/cpu' : '/sys/fs/cgroup';
-	const group = join(root, `quorate-diagnosis-${pid}`);
-	mkdirSync(group);
-	writeFileSync(join(group, isV1 ? 'cpu.cfs_quota_us' : 'cpu.max'), '2000');
-	writeFileSync(join(group, 'cgroup.procs'), String(pid));
-	return () => {
-		writeFileSync(join(root, 'cgroup.procs'), String(pid));
-		rmdirSync(group);
+/** Waits for a steady headline that `isWanted` accepts, and returns the seconds until it appeared. */
+async function awaitHeadline({ page }: Scene, isWanted: (headline: Headline) => boolean, withinMs: number): Promise<string> {
+	const began = performance.now();
+	const seen = new Set<string>();
+	let [samples, since] = [0, began];
+	const isSteady = async (): Promise<boolean> => {
+		const headline = await headlineOf(page);
+		seen.add(headline.what);
+		samples = isWanted(headline) ? samples + 1 : 0;
+		since = samples === 1 ? performance.now() : since;
+		assert.ok(samples >= STEADY_SAMPLES, `the headline is "${headline.what}". All headlines: ${[...seen].join('; ')}`);
+		return true;
 	};
+	await eventually(isSteady, { what: 'the headline', withinMs, everyMs: SAMPLE_MS });
+	console.log(`headlines: ${[...seen].join('; ')}`);
+	return ((since - began) / 1_000).toFixed(1);
 }
 
-test('network: diagnosis: a lossy link is named', () =>
-	withScene('loss', async ({ leader, follower, members, network, page }) => {
-		const [from, to] = [members.indexOf(leader), members.indexOf(follower)];
-		await network.shape({ roundTrip: 2, loss: 0.05 }, { from, to });
-		await network.shape({ roundTrip: 2, loss: 0.05 }, { from: to, to: from });
-		assert.deepEqual(await markedWith(page, /packet loss/), [follower.name]);
-		assert.equal(await page.locator('.spoke.lossy').count(), 1);
-		assert.match(await (await fetch(`${leader.clientUrl}/metrics`)).text(), /^quorate_peer_tcp_retransmitted_segments_total\S+ [1-9]/m);
-		assert.deepEqual(await blamedByDoctor(leader), [`The network between ${[leader.name, follower.name].sort().join(' and ')} loses packets`]);
-	}));
+async function awaitNoFinding(scene: Scene, withinMs: number): Promise<string> {
+	const end = performance.now() + withinMs;
+	const seconds = await awaitHeadline(scene, ({ name }) => name === 'good', withinMs);
+	const isClear = async (): Promise<boolean> => {
+		assert.deepEqual((await findingsOfDoctor(scene)).map(statementOf), []);
+		return true;
+	};
+	await eventually(isClear, { what: 'doctor to find nothing', withinMs: end - performance.now() });
+	return seconds;
+}
 
-test('network: diagnosis: a member that is short of CPU is named, and its network is not', () =>
-	withScene('cpu', async ({ leader, follower, page }) => {
-		const release = limitCpu(follower);
-		try {
-			// Long enough for retransmissions to be mistaken for loss.
-			await delay(3 * SETTLE_MS);
-			const [marked, blamed] = [await markedWith(page, /short of CPU|busy/), await blamedByDoctor(leader)];
-			const others = blamed.filter((what) => !what.startsWith(`${follower.name} is `));
-			assert.deepEqual({ marked, isNamed: blamed.length > others.length, others }, { marked: [follower.name], isNamed: true, others: [] });
-		} finally {
-			release();
+/** Runs `work`, and asserts that the page never shows "Healthy" after requests have failed in each of the last seconds. */
+async function neverHealthyWhileFailing({ page, failures }: Scene, work: () => Promise<void>): Promise<void> {
+	const healthyAt: number[] = [];
+	const sample = async (): Promise<void> => {
+		const at = performance.now();
+		// Views other than the first have no headline while the cluster is healthy.
+		if ((await page.locator('[data-headline]:not([data-headline="good"])').count()) === 0) {
+			healthyAt.push(at);
 		}
-	}));
+	};
+	let last = Promise.resolve();
+	const timer = setInterval(() => {
+		last = last.then(sample);
+	}, SAMPLE_MS);
+	await work().finally(() => {
+		clearInterval(timer);
+		return last;
+	});
+	const failedBefore = (at: number, seconds: number): boolean => failures.some((failure) => Math.floor((at - failure) / 1_000) === seconds);
+	const wrong = healthyAt.filter((at) => Array.from({ length: FAILING_SECONDS_MAX }, (_, seconds) => failedBefore(at, seconds)).every(Boolean));
+	assert.deepEqual(wrong, [], 'the page showed "Healthy" while requests failed');
+}
 
-test('network: diagnosis: nothing is blamed in a healthy cluster', () =>
-	withScene('healthy', async ({ leader, page }) => {
-		const stream = new OpenStream(leader);
-		const blamed = new Set<string>();
-		for (const end = performance.now() + HEALTHY_MS; performance.now() < end; ) {
-			await delay(500);
-			for (const { what } of stream.latest?.alerts.filter(({ name }) => BLAME.test(name)) ?? []) {
-				blamed.add(what);
+async function diagnose(key: string, { alert, provoke }: Cause, scene: Scene): Promise<void> {
+	const { what, check, repair } = await provoke(scene);
+	let remedy = '';
+	let named = '';
+	try {
+		named = await awaitHeadline(scene, (headline) => headline.name === alert && what.test(headline.what), NOTICED_MS);
+		const findings = await findingsOfDoctor(scene);
+		const [first] = findings;
+		assert.ok(first?.name === alert && what.test(statementOf(first)), `doctor found: ${findings.map(statementOf).join('; ')}`);
+		remedy = first.remedy;
+		console.log(`${key}: ${statementOf(first)}: ${remedy}`);
+		await check?.(findings.map(({ name }) => name));
+	} finally {
+		await scene.page.screenshot({ path: join(RESULTS, `diagnosis-${key}-${PLACEMENT}.png`) });
+		await repair(remedy);
+	}
+	const cleared = await awaitNoFinding(scene, REPAIRED_MS);
+	console.log(`figure: ${key}: named after ${named} s, healthy ${cleared} s after the repair, ${scene.failures.length} failed requests`);
+}
+
+for (const key of SELECTED.filter((each) => each !== NO_CAUSE)) {
+	const cause = CAUSES[key];
+	assert.ok(cause !== undefined, `CAUSES has ${key}, but the causes are ${Object.keys(CAUSES).join(', ')} and ${NO_CAUSE}`);
+	test(`diagnosis: ${cause.title} is the first finding, until it is repaired`, () =>
+		withScene(cause.flags ?? {}, async (scene) => {
+			// Starting a browser takes all CPUs, which the members report.
+			await awaitNoFinding(scene, NOTICED_MS);
+			await neverHealthyWhileFailing(scene, () => diagnose(key, cause, scene));
+		}));
+}
+
+if (SELECTED.includes(NO_CAUSE)) {
+	test('diagnosis: nothing is blamed in a healthy cluster', () =>
+		withScene({}, async (scene) => {
+			await awaitNoFinding(scene, NOTICED_MS);
+			const stream = new OpenStream(scene.leader.member);
+			const blamed = new Set<string>();
+			for (const end = performance.now() + HEALTHY_MS; performance.now() < end; ) {
+				await delay(SAMPLE_MS);
+				for (const { what } of stream.latest?.alerts ?? []) {
+					blamed.add(what);
+				}
 			}
-		}
-		await stream.close();
-		assert.ok(
-			stream.latest?.members.every(({ state }) => state?.links.every(({ tcp }) => tcp !== undefined)),
-			'the links were not measured',
-		);
-		assert.deepEqual([...blamed, ...(await page.locator('.dot .mark').allTextContents()), ...(await blamedByDoctor(leader))], []);
-	}));
+			await stream.close();
+			assert.ok(
+				stream.latest?.members.every(({ state }) => state?.links.every(({ tcp }) => tcp !== undefined)),
+				'the links were not measured',
+			);
+			const marks = await scene.page.locator('.dot .mark').allTextContents();
+			assert.deepEqual([...blamed, ...marks, ...(await findingsOfDoctor(scene)).map(statementOf)], []);
+		}));
+}

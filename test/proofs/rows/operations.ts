@@ -161,7 +161,7 @@ export const OPERATIONS: ProveGroup = {
 			shows:
 				'the dashboard and doctor name a lossy link and a member that is short of CPU, and blame nothing in a healthy cluster for ten minutes. Needs root and an idle machine',
 			files: ['test/proofs/network/diagnosis.test.ts'],
-			environment: { HEALTHY_SECONDS: '600' },
+			environment: { CAUSES: 'lossy-link,cpu,none', HEALTHY_SECONDS: '600' },
 			inBothPlacements: true,
 			programs: [CC],
 			release: { minutes: 2, placement: 'own', environment: { HEALTHY_SECONDS: '40' } },
@@ -189,6 +189,15 @@ export const OPERATIONS: ProveGroup = {
 			inBothPlacements: true,
 			programs: [GO],
 			release: { minutes: 2, placement: 'own', environment: { HEALTHY_SECONDS: '90' }, isOptional: true },
+		},
+		diagnosis: {
+			shows:
+				'for each cause of trouble, the first finding of the dashboard and of doctor names the cause and the member, and none is left after the repair. CAUSES selects some. Needs root and an idle machine',
+			files: ['test/proofs/network/diagnosis.test.ts'],
+			environment: { QUORATE_DIST: '1' },
+			inBothPlacements: true,
+			programs: [CC],
+			release: { minutes: 8, isOptional: true, placement: 'own' },
 		},
 		resets: {
 			shows:

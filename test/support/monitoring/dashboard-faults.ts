@@ -41,7 +41,7 @@ export const DASHBOARD_FAULTS = {
 		where: 'any',
 		alert: 'slowDisk',
 		headline: (member) => `The disk of ${member} is slow`,
-		make: async ({ faults }) => {
+		make: async ({ faults }: Pick<FaultyNode, 'faults'>) => {
 			faults.begin({ kind: 'delay', calls: ['flush'], argument: DISK_MS });
 			return async () => faults.end();
 		},
@@ -51,7 +51,7 @@ export const DASHBOARD_FAULTS = {
 		where: 'follower',
 		alert: 'etcdMembersDown',
 		headline: (member) => `${member} is down`,
-		make: async ({ member }) => {
+		make: async ({ member }: Pick<FaultyNode, 'member'>) => {
 			await member.kill();
 			return () => member.start();
 		},
@@ -61,7 +61,7 @@ export const DASHBOARD_FAULTS = {
 		where: 'leader',
 		alert: 'NOSPACE',
 		headline: (member) => `The store of ${member} is full`,
-		make: async ({ member: { client } }) => {
+		make: async ({ member: { client } }: Pick<FaultyNode, 'member'>) => {
 			const value = 'x'.repeat(VALUE_BYTES);
 			let revision = 0;
 			// Write until a put is rejected.

@@ -131,7 +131,7 @@ export async function watch({ events }: Pick<ClusterPorts, 'events'>): Promise<R
 
 /** True if requests have failed, but too few for an alert so far. */
 function isUndecided({ state, scrapes }: StreamState): boolean {
-	return state?.alerts.length === 0 && [...scrapes.values()].some(hasFailedCalls);
+	return state?.alerts.length === 0 && [...scrapes.values()].some((own) => hasFailedCalls(own));
 }
 
 interface MemberResult extends Checked {

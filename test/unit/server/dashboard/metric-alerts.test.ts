@@ -59,8 +59,8 @@ test('dashboard alerts: measured: failed requests are reported within two second
 	assert.deepEqual(namesOf(evaluate([[], failures('Unavailable')], {}, 2_000)), ['etcdHighNumberOfFailedGRPCRequests critical']);
 });
 
-test('dashboard alerts: measured: failures that have ended are not reported after twenty seconds', () => {
-	assert.deepEqual(namesOf(evaluate([[], failures('Unavailable'), failures('Unavailable')], {}, 21_000)), []);
+test('dashboard alerts: measured: failures that have ended are not reported after ten seconds', () => {
+	assert.deepEqual(namesOf(evaluate([[], failures('Unavailable'), failures('Unavailable'), failures('Unavailable')], {}, 18_000)), []);
 });
 
 test("dashboard alerts: measured: a client's own errors are only a notice, and a lock that times out is nothing", () => {
