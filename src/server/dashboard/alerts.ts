@@ -186,9 +186,15 @@ function down(members: readonly MemberRow[], silent: readonly MemberRow[]): read
 		severity: 'critical',
 		member: member.id,
 		what: `${titleOf(member)} is down`,
-		cause: `${effect}${titleOf(member)} has not responded for ${showAge(member.ageMs)}.`,
+		cause: `${effect}${titleOf(member)} ${describeSilence(member, members)}.`,
 		remedy: `restart it; if it does not start, run quorate doctor on its machine; if its disk is lost, run quorate member replace ${titleOf(member)}`,
 	}));
+}
+
+/** Without a report of the member or a response to a peer's probe, its age shows only when polling began. */
+function describeSilence({ id, state, ageMs }: MemberRow, members: readonly MemberRow[]): string {
+	const isKnown = state !== null || members.some((peer) => peer.state?.links.some((link) => link.id === id && typeof link.silentMs === 'number'));
+	return isKnown ? `has not responded for ${showAge(ageMs)}` : 'is not responding';
 }
 
 /** Warns about overloaded members: those whose reports are stale even though their peers can reach them. */

@@ -96,11 +96,20 @@ export const CAUSES: Readonly<Record<string, Cause>> = {
 			return {
 				what: new RegExp(`^The network between ${namesOf([leader, node])} loses packets$`),
 				check: async (findings) => {
-					assert.deepEqual(await page.locator('.dot', { hasText: /packet loss/ }).locator('.name').allTextContents(), [node.member.name]);
+					assert.deepEqual(
+						await page
+							.locator('.dot', { hasText: /packet loss/ })
+							.locator('.name')
+							.allTextContents(),
+						[node.member.name],
+					);
 					assert.equal(await page.locator('.spoke.lossy').count(), 1);
 					const metrics = await (await fetch(`${leader.member.clientUrl}/metrics`)).text();
 					assert.match(metrics, /^quorate_peer_tcp_retransmitted_segments_total\S+ [1-9]/m);
-					assert.deepEqual(findings.filter((name) => NETWORK_FINDING.test(name)), ['packetLoss']);
+					assert.deepEqual(
+						findings.filter((name) => NETWORK_FINDING.test(name)),
+						['packetLoss'],
+					);
 				},
 				repair: () => network.shape({ roundTrip: ROUND_TRIP_MS }),
 			};
@@ -123,7 +132,11 @@ export const CAUSES: Readonly<Record<string, Cause>> = {
 			await delay(STARVED_MS);
 			return {
 				what: new RegExp(`^${member.name} is short of CPU$`),
-				check: async (findings) => assert.deepEqual(findings.filter((name) => NETWORK_FINDING.test(name)), []),
+				check: async (findings) =>
+					assert.deepEqual(
+						findings.filter((name) => NETWORK_FINDING.test(name)),
+						[],
+					),
 				repair,
 			};
 		},
@@ -162,5 +175,8 @@ async function freeAsAdvised(nodes: readonly SceneNode[], page: Page, adviceFor:
 }
 
 function namesOf(nodes: readonly SceneNode[]): string {
-	return nodes.map(({ member }) => member.name).sort().join(' and ');
+	return nodes
+		.map(({ member }) => member.name)
+		.sort()
+		.join(' and ');
 }
