@@ -137,6 +137,14 @@ test('dashboard: latency: the first screen shows the health, the write latency, 
 	assert.deepEqual(errors, []);
 });
 
+test('dashboard: latency: the first screen draws the history of writes, and names the slowest', async () => {
+	await shown.client.put('charted', 'v');
+	const { page, errors } = await reopenDashboard(browser, shown.clientUrl);
+	await page.locator('.write-history [data-failed]', { hasText: /The slowest took [\d.]+ m?s/ }).waitFor();
+	await page.locator('.write-history canvas').waitFor();
+	assert.deepEqual(errors, []);
+});
+
 test('dashboard: latency: a link to a span of the RTT history opens that section', async () => {
 	const { page } = await reopenDashboard(browser, shown.clientUrl, 'cluster');
 	await page.goto(`${shown.clientUrl}/dashboard/#latency?span=day`);

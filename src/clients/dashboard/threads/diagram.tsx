@@ -1,7 +1,19 @@
 /** Draws a member's actors as in src/README.md: grouped by thread, filled by their load, and with the message rates on the arrows. */
 import type { LoadState, ThreadState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { useWidth } from '../parts/width.ts';
-import { type Arrow, BOX_PADDING, bridgesOf, type Layout, layOut, type Point, type Rect, type Role, type RoleBox, THREAD_MARGIN } from './layout.ts';
+import {
+	type Arrow,
+	BOX_PADDING,
+	bridgesOf,
+	CHARACTER_WIDTH,
+	type Layout,
+	layOut,
+	type Point,
+	type Rect,
+	type Role,
+	type RoleBox,
+	THREAD_MARGIN,
+} from './layout.ts';
 import { type ActorLoad, actorsOf, describeThread, isShared, letterOf, type Segment, showPerSecond, showShare } from './loads.ts';
 
 interface DiagramProps {
@@ -19,9 +31,8 @@ const JOBS: Readonly<Record<Role, string>> = {
 	store: 'applies writes',
 	log: 'fsyncs the WAL',
 };
-/** The least widths of a bar that has space for the role's job, for the actor's name, and for a percentage. */
+/** The least widths of a bar that has space for the role's job, and for a percentage. */
 const JOB_WIDTH = 145;
-const NAME_WIDTH = 92;
 const SHARE_WIDTH = 40;
 const LABEL_HEIGHT_MIN = 18;
 /** A narrower box has its title in a smaller font. */
@@ -123,7 +134,7 @@ function Box({ box, load }: { readonly box: RoleBox; readonly load: LoadState })
 			{actors.map((actor, i) => {
 				const bar = bars[i];
 				const title = actors.length > 1 ? actor.name : JOBS[role];
-				const hasTitle = bar !== undefined && bar.width >= (actors.length > 1 ? NAME_WIDTH : JOB_WIDTH);
+				const hasTitle = bar !== undefined && bar.width >= (actors.length > 1 ? SHARE_WIDTH + 12 + title.length * CHARACTER_WIDTH : JOB_WIDTH);
 				const isSaturated = isBottleneck && shared === undefined && isOnSaturatedThread(actor, load);
 				return bar && <ActorBar key={actor.name} bar={bar} actor={actor} title={hasTitle ? title : ''} isSaturated={isSaturated} />;
 			})}

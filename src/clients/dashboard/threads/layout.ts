@@ -99,7 +99,7 @@ const NARROW = { outside: 52, gapY: 90, label: { width: 46, height: 15 } } as co
 /** The distance of each of two opposite arrows from the line between their boxes. */
 const LANE_OFFSET = 6;
 const LABEL_DISTANCE = 5;
-const CHARACTER_WIDTH = 7;
+export const CHARACTER_WIDTH = 7;
 
 export function layOut({ width: available, actorsOf, hasPeers }: LayoutOptions): Layout {
 	const isWide = available >= WIDE_MIN;
