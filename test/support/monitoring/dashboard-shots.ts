@@ -65,6 +65,9 @@ try {
 		if (view === 'keys') {
 			await page.locator('tr[data-folder="web/"]', { hasText: /\d (Ki)?B/ }).waitFor();
 		}
+		if (view === 'space') {
+			await page.locator('tr[data-folder="/jobs/"], tr[data-folder="jobs/"]').waitFor();
+		}
 		await page.screenshot({ path: `${DOCS}dashboard-${view}.png`, fullPage: view === 'latency' });
 	}
 } finally {

@@ -229,8 +229,9 @@ function drawOverlays(plot: uPlot, { at, lines, limit, failures, marks }: ChartP
 	ctx.setLineDash([2 * pixels, 2 * pixels]);
 	const labels = marks.map(({ at: time, text }) => ({ x: xOf(time), text, width: ctx.measureText(text).width }));
 	const lefts = placeLabels(labels, { left: bbox.left, width: bbox.width, gap: 4 * pixels });
+	// A marker without a label is shorter, so that it does not cross the label of its neighbor.
 	for (const [i, { x, text }] of labels.entries()) {
-		line(ctx, [x, bbox.top], [x, bottom]);
+		line(ctx, [x, bbox.top], [x, lefts[i] == null ? bottom - 18 * pixels : bottom]);
 		const left = lefts[i] ?? null;
 		if (left !== null) {
 			ctx.fillText(text, left, bottom - 6 * pixels);

@@ -27,7 +27,7 @@ export interface RoleBox extends Rect {
 export interface Arrow {
 	readonly from: Role;
 	readonly to: Role;
-	/** The most frequent message on this route. */
+	/** Names the main messages on this route. */
 	readonly message: string;
 	readonly start: Point;
 	readonly end: Point;
@@ -71,8 +71,8 @@ const TRANSPOSED: readonly (readonly Role[])[] = [
 
 /** The routes of src/protocol/routes.ts that requests take. The others carry only occasional queries. */
 const ROUTES: readonly (readonly [from: Role, to: Role, message: string])[] = [
-	['api', 'raft', 'propose'],
-	['raft', 'api', 'read granted'],
+	['api', 'raft', 'propose, read'],
+	['raft', 'api', 'replies'],
 	['raft', 'peer', 'send'],
 	['peer', 'raft', 'received'],
 	['raft', 'log', 'append'],
