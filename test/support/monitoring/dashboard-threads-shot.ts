@@ -9,7 +9,7 @@ import { limitEachThread } from '../processes/cpu-limits.ts';
 import { buildDashboard, openBrowser, openDashboard } from './dashboard-page.ts';
 
 const PICTURE = fileURLToPath(new URL('../../../docs/images/dashboard-bottleneck.png', import.meta.url));
-const FLAGS = { placement: 'own', 'api-workers': '3', 'watch-workers': '1', 'election-timeout': '5000' };
+const FLAGS = { placement: 'own', 'api-workers': '3', 'election-timeout': '5000' };
 const CORES_PER_THREAD = 0.1;
 const KEYS = { prefix: '/shot/', keys: 1_000, valueBytes: 256, timeout: 10 };
 const LOAD_SECONDS_MAX = 120;
@@ -28,7 +28,7 @@ try {
 	}
 	await writers.run({ mode: 'fill', clients: 32, ...KEYS });
 	const loads = Promise.allSettled([
-		readers.run({ mode: 'get', clients: 960, seconds: LOAD_SECONDS_MAX, ...KEYS }),
+		readers.run({ mode: 'get-serializable', clients: 960, seconds: LOAD_SECONDS_MAX, ...KEYS }),
 		writers.run({ mode: 'put', rate: 40, watchers: 4, seconds: LOAD_SECONDS_MAX, ...KEYS }),
 	]);
 	const { page } = await openDashboard(browser, (await cluster.follower()).clientUrl, 'actors');
