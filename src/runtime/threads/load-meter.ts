@@ -20,12 +20,16 @@ export class ActorMeter {
 	/** Messages posted, by the role of the recipient. */
 	readonly sent: Record<Role, number> = { raft: 0, log: 0, store: 0, peer: 0, watch: 0, api: 0 };
 	milliseconds = 0;
+	/** `milliseconds` when the time outside the actor loop was last divided. */
+	millisecondsAtUpdate = 0;
 
 	constructor(address: Address) {
 		this.address = address;
 	}
 }
 
+/** The most time that the peer actor is assumed to spend in its sockets, as a multiple of its time in the actor loop. */
+const PEER_SOCKET_RATIO_MAX = 3;
 const NO_LOAD = { turns: 0, messages: 0, messagesPerTurnMax: 0, turnMillisecondsMax: 0 };
 
 export class LoadMeter {
@@ -136,17 +140,25 @@ export class LoadMeter {
 		this.#idle += Math.max(0, now.elapsedMs - before.elapsedMs - busy);
 		this.#times = now;
 		const remainder = this.#busy - this.#actors.reduce((sum, { milliseconds }) => sum + milliseconds, 0);
-		const owners = socketOwners(this.#actors);
-		for (const owner of owners) {
-			owner.milliseconds += Math.max(0, remainder) / owners.length;
-		}
+		chargeRemainder(this.#actors, Math.max(0, remainder));
 	}
 }
 
-/** On a thread that has neither API workers nor the peer actor, the remainder is mostly garbage collection, which all actors share. */
-function socketOwners(actors: readonly ActorMeter[]): readonly ActorMeter[] {
+/**
+ * Divides the time outside the actor loop, which is not measured by actor. The peer actor's sockets work only when that actor does, so its part
+ * follows from its time in the loop. The rest is that of the API workers, whose lists and handshakes bypass the loop. Without API workers, the rest is
+ * mostly garbage collection, which all actors share.
+ */
+function chargeRemainder(actors: readonly ActorMeter[], remainder: number): void {
 	const withRole = (role: Role): readonly ActorMeter[] => actors.filter(({ address }) => address.role === role);
-	return [withRole('api'), withRole('peer')].find(({ length }) => length > 0) ?? actors;
+	const inLoop = (meters: readonly ActorMeter[]): number => meters.reduce((sum, meter) => sum + meter.milliseconds - meter.millisecondsAtUpdate, 0);
+	const [apis, peers] = [withRole('api'), withRole('peer')];
+	const ofPeer = inLoop(peers) === 0 ? 0 : inLoop(peers) * Math.min(PEER_SOCKET_RATIO_MAX, remainder / (inLoop(peers) + inLoop(apis)));
+	const others = apis.length > 0 ? apis : actors;
+	for (const meter of actors) {
+		meter.milliseconds += (peers.includes(meter) ? ofPeer : 0) + (others.includes(meter) ? (remainder - ofPeer) / others.length : 0);
+		meter.millisecondsAtUpdate = meter.milliseconds;
+	}
 }
 
 function actorMetrics(actors: readonly ActorMeter[], thread: string): readonly Metric[] {
@@ -158,7 +170,7 @@ function actorMetrics(actors: readonly ActorMeter[], thread: string): readonly M
 	return [
 		counter(
 			'quorate_actor_busy_seconds_total',
-			"An actor's part of its thread's busy time. On a shared thread, all time in sockets counts for the API workers, or else for the peer actor.",
+			"An actor's part of its thread's busy time. On a shared thread, the division of the time in sockets between api and peer is an estimate.",
 			each(({ milliseconds }) => milliseconds / MILLISECONDS_PER_SECOND),
 		),
 		counter(

@@ -72,7 +72,7 @@ function causeOf({ thread, role }: Saturated): string {
 	const parts =
 		working === null || waitingForCpu === null
 			? ''
-			: `: ${percent(working)} on a CPU, ${percent(waitingForCpu)} waiting for one, and ${percent(blockedShare(thread))} blocked on the disk`;
+			: `: ${percent(working)} on a CPU, ${percent(waitingForCpu)} waiting for one, and ${percent(blockedShare(thread))} blocked, usually on the disk`;
 	const actors = rolesOf(thread).length > 1 ? ` Its busiest actor is ${role}, with ${percent(demandOf(role, [thread]))}.` : '';
 	return `The thread ${name} is busy ${percent(busy)} of the time${parts}.${actors} Requests wait for it.`;
 }

@@ -1,4 +1,5 @@
 /** A member's threads, as the kernel and the member's own metrics see them. `npm run prove -- thread-loads` compares them under many loads. */
+// Needs: linux
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';

@@ -66,28 +66,21 @@ test("runtime: load meter: the busy time is the event loop's or the kernel's fig
 	assert.deepEqual(read(meter.metrics(0), 'quorate_thread_busy_seconds_total'), [['raft/0', 1.5]]);
 });
 
-for (const [roles, expected] of [
-	[
-		['raft', 'peer', 'api'],
-		[0.1, 0, 0.7],
-	],
-	[
-		['raft', 'peer'],
-		[0.1, 0.7],
-	],
-	[
-		['raft', 'log'],
-		[0.45, 0.35],
-	],
+for (const [title, inLoop, expected] of [
+	['goes to the API worker while the peer actor is idle', { raft: 200, peer: 0, api: 0 }, [200, 0, 600]],
+	['is divided by the time that the API worker and the peer actor spent in the loop', { raft: 0, peer: 150, api: 50 }, [0, 600, 200]],
+	['goes to the peer actor only up to a multiple of its time in the loop', { raft: 0, peer: 10, api: 0 }, [0, 40, 760]],
+	['is shared on a thread without sockets', { raft: 100, log: 0 }, [450, 350]],
 ] as const) {
-	test(`runtime: load meter: on a thread with ${roles.join('+')}, the time outside the actor loop is charged once`, () => {
+	test(`runtime: load meter: the time outside the actor loop ${title}`, () => {
 		const { meter, times } = meterWithTimes();
-		const [raft] = roles.map((role) => meter.addActor({ role, workerId: 0 }));
-		raft.milliseconds = 100;
+		for (const [role, milliseconds] of Object.entries(inLoop)) {
+			meter.addActor({ role, workerId: 0 }).milliseconds = milliseconds;
+		}
 		times.activeMs = 800;
 		meter.metrics(0);
-		const seconds = read(meter.metrics(0), 'quorate_actor_busy_seconds_total').map(([, value]) => value);
-		assert.deepEqual(seconds, expected);
+		const milliseconds = read(meter.metrics(0), 'quorate_actor_busy_seconds_total').map(([, seconds]) => Math.round(1_000 * seconds));
+		assert.deepEqual(milliseconds, expected);
 	});
 }
 
