@@ -2,8 +2,8 @@
  * Finds the saturated actor of a member, and what would raise its throughput. A setting is advised only if more threads can divide the work, and the
  * machine has the CPUs and the memory for them. Otherwise the remedy names what stands in the way.
  *
- * The prediction assumes that each role's busy time grows in proportion to the throughput. That understates the gain, because the store, raft and
- * peer actors form larger batches under more load.
+ * The prediction assumes that each role's CPU time grows in proportion to the throughput, and that any thread could get as much CPU time as the
+ * saturated one gets.
  */
 import type { Bottleneck, ThreadState } from '../../protocol/interfaces/dashboard-state.ts';
 
@@ -35,8 +35,8 @@ interface Saturated {
 	readonly role: string;
 }
 
-/** The least predicted gain in throughput for which a setting is advised. */
-const GAIN_MIN = 1.5;
+/** The least predicted gain in throughput for which a setting is advised. It has a margin above the promised gain of a half. */
+const GAIN_MIN = 1.6;
 /** The advised workers are at most this busy at today's throughput, so that it can double. */
 const TARGET_BUSY = 0.5;
 /** A thread that is blocked for more than this part of its busy time is limited by the disk, not by its CPU. */
@@ -47,11 +47,11 @@ const BUSY_WITH_QUEUE = 0.97;
 const SEPARATION_COST = 1.5;
 /** The roles that have only one actor. The log actor is missing, because it is meant to be busy: one fsync follows another, whatever their size. */
 const SINGLE_ROLES = ['store', 'raft', 'peer'] as const;
-const SINGLE_ROLE_REMEDIES: Readonly<Record<string, string>> = {
-	store: 'use a faster CPU, or send fewer or smaller writes; no setting helps, because one thread applies all writes',
-	raft: 'use a faster CPU, or fewer members; no setting helps, because one thread orders all writes',
-	peer: 'use a faster CPU, or fewer members; no setting helps, because one thread exchanges all messages with the other members',
-	log: 'use a faster CPU, or send smaller writes; no setting helps, because one thread writes the WAL',
+const SINGLE_ROLE_LIMITS: Readonly<Record<string, { readonly action: string; readonly reason: string }>> = {
+	store: { action: 'use a faster CPU, or send fewer or smaller writes', reason: 'one thread applies all writes' },
+	raft: { action: 'use a faster CPU, or fewer members', reason: 'one thread orders all writes' },
+	peer: { action: 'use a faster CPU, or fewer members', reason: 'one thread exchanges all messages with the other members' },
+	log: { action: 'use a faster CPU, or send smaller writes', reason: 'one thread writes the WAL' },
 };
 
 export function findBottleneck(inputs: BottleneckInputs): Bottleneck | null {
@@ -64,7 +64,20 @@ export function findBottleneck(inputs: BottleneckInputs): Bottleneck | null {
 		return null;
 	}
 	const threads = saturated.filter(({ role }) => role === first.role).map(({ thread }) => thread.name);
-	return { threads, role: first.role, cause: causeOf(first), ...adviceFor(first, inputs) };
+	const usage = inputs.threads.map((thread) => asPartOfCapacity(thread, first.thread));
+	return { threads, role: first.role, cause: causeOf(first), ...adviceFor(first, { ...inputs, threads: usage }) };
+}
+
+/**
+ * Rescales the actors' busy time to the part of a thread's capacity that they use. The two differ while threads wait for a CPU: a thread with a CPU
+ * limit can be near that limit and still look idle, and on a crowded machine a thread with little work looks busy.
+ */
+function asPartOfCapacity(thread: ThreadState, saturated: ThreadState): ThreadState {
+	if (thread === saturated || thread.working === null || thread.busy === 0 || !saturated.working) {
+		return thread;
+	}
+	const used = (thread.working / saturated.working) * (saturated.busy - blockedShare(saturated)) + blockedShare(thread);
+	return { ...thread, actors: thread.actors.map(({ name, busy }) => ({ name, busy: (busy / thread.busy) * Math.min(1, used) })) };
 }
 
 function causeOf({ thread, role }: Saturated): string {
@@ -84,7 +97,7 @@ function adviceFor(saturated: Saturated, inputs: BottleneckInputs): Advice {
 	}
 	const isShared = thread.actors.length > 1;
 	if (!isShared && !hasWorkers(role)) {
-		return noSetting(SINGLE_ROLE_REMEDIES[role] ?? '');
+		return noSetting(`${SINGLE_ROLE_LIMITS[role]?.action}; no setting helps, because ${SINGLE_ROLE_LIMITS[role]?.reason}`);
 	}
 	const obstacle = obstacleOf(saturated, inputs);
 	if (obstacle !== null) {
@@ -105,13 +118,13 @@ function adviceFor(saturated: Saturated, inputs: BottleneckInputs): Advice {
 }
 
 /** Returns the remedy for what keeps more threads from reaching GAIN_MIN, or null if nothing does. */
-function obstacleOf({ thread, role }: Saturated, inputs: BottleneckInputs): string | null {
+function obstacleOf({ thread }: Saturated, inputs: BottleneckInputs): string | null {
 	const { threads, connectionShare, sharesPorts, workersMax } = inputs;
 	const limitsGain = (busy: number): boolean => busy * GAIN_MIN > thread.busy;
 	const next = SINGLE_ROLES.find((each) => limitsGain(demandOf(each, threads)));
 	if (next !== undefined) {
-		const reason = next === role ? '' : `, and ${next} is busy ${percent(demandOf(next, threads))} of the time too`;
-		return `${SINGLE_ROLE_REMEDIES[next]}${reason}`;
+		const gain = percent(Math.max(0, thread.busy / demandOf(next, threads) - 1));
+		return `${SINGLE_ROLE_LIMITS[next]?.action}; more threads would add at most ${gain} before ${next} is saturated, because ${SINGLE_ROLE_LIMITS[next]?.reason}`;
 	}
 	const divisible = Math.max(demandOf('api', threads), demandOf('watch', threads));
 	if (!sharesPorts && limitsGain(divisible)) {

@@ -21,7 +21,7 @@ export interface LoadReport {
 }
 
 /** With hysteresis, so that the diagnosis of a thread near the threshold does not come and go. */
-const BUSY_MIN = { begins: 0.85, goesOn: 0.75 } as const;
+const BUSY_MIN = { begins: 0.8, goesOn: 0.7 } as const;
 /** Below this, the busiest connection may be that of a dashboard. */
 const CONNECTION_BYTES_PER_SECOND_MIN = 200_000;
 

@@ -196,7 +196,7 @@ export const OPERATIONS: ProveGroup = {
 			files: ['test/proofs/network/diagnosis.test.ts'],
 			environment: { QUORATE_DIST: '1' },
 			inBothPlacements: true,
-			programs: [CC],
+			programs: [CC, GO],
 			release: { minutes: 8, isOptional: true, placement: 'own' },
 		},
 		resets: {

@@ -25,6 +25,8 @@ interface Case {
 	readonly what: RegExp;
 	/** Null if no setting may be advised. */
 	readonly advises: RegExp | null;
+	/** Whether more threads can add a half depends on the machine's speed, so the advice may also be that they cannot. */
+	readonly orNoSetting?: RegExp;
 }
 
 const [GETS, PUTS] = [keyRequests('get'), keyRequests('put')];
@@ -33,7 +35,7 @@ const SINGLE = { settings: ['placement: single'], what: /^The only actor thread 
 
 const CASES: Readonly<Record<string, Case>> = {
 	'an API worker with gets': { ...API, workload: GETS },
-	'an API worker with puts': { ...API, workload: PUTS },
+	'an API worker with puts': { ...API, workload: PUTS, orNoSetting: /more threads would add at most \d+ % before store is saturated/ },
 	'an API worker with one connection': { ...API, workload: keyRequests('get', 1), advises: null },
 	'a watch worker': {
 		settings: ['placement: own', 'api-workers: 4'],
@@ -101,7 +103,7 @@ for (const [title, each] of Object.entries(CASES)) {
 		});
 		const { remedy } = before.diagnosis;
 		const advised = remedy.startsWith('set ') ? [...remedy.matchAll(/"([^"]+)"/g)].map(([, line]) => line) : [];
-		if (each.advises === null) {
+		if (each.advises === null || each.orNoSetting?.test(remedy)) {
 			assert.doesNotMatch(remedy, /workers:|placement:/);
 			return;
 		}

@@ -15,8 +15,9 @@ export type OpenWorkload = (member: Member) => Promise<Workload>;
 
 const KEYS = { prefix: '/keys/', keys: 1_000, valueBytes: 256 };
 const CLIENTS = 960;
-const WATCHED_KEYS = ['a', 'b', 'c', 'd'];
-const CONNECTIONS_PER_KEY = 24;
+/** Enough writers that the watch worker always has an event to deliver. */
+const WATCHED_KEYS = [...'abcdefgh'];
+const CONNECTIONS_PER_KEY = 16;
 const WATCHERS_PER_CONNECTION = 500;
 const GRPC_HEADER_BYTES = 5;
 

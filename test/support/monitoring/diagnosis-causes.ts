@@ -4,7 +4,8 @@ import { statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { delay } from '../eventually.ts';
-import { limitProcess } from '../processes/cpu-limits.ts';
+import { Driver } from '../loads/driver.ts';
+import { limitEachThread, limitProcess } from '../processes/cpu-limits.ts';
 import { DASHBOARD_FAULTS, QUOTA_BYTES } from './dashboard-faults.ts';
 import { CERTIFICATE_DAYS, ROUND_TRIP_MS, type Scene, type SceneNode } from './diagnosis-scene.ts';
 
@@ -33,6 +34,7 @@ const SHORT_FREE_BYTES = 200 * MEBIBYTE;
 const SLOW_ROUND_TRIP_MS = 80;
 const LOSS = 0.05;
 const STARVED_CORES = 0.02;
+const THREAD_CORES = 0.1;
 const STARVED_MS = 30_000;
 const EXPIRING_DAYS = 5.5;
 const NETWORK_FINDING = /^(packetLoss|slowNetwork|etcdMemberCommunicationSlow|upgradeRefused)$/;
@@ -138,6 +140,26 @@ export const CAUSES: Readonly<Record<string, Cause>> = {
 						[],
 					),
 				repair,
+			};
+		},
+	},
+	saturated: {
+		title: 'a saturated actor',
+		alert: 'actorSaturated',
+		flags: { 'api-workers': '1' },
+		provoke: async ({ followers: [{ member }] }) => {
+			const [driver, keys] = [new Driver(1, null), { prefix: '/read/', keys: 100, valueBytes: 256 }];
+			await driver.run({ mode: 'connect', endpoints: [member.clientUrl], connections: 24 });
+			await driver.run({ mode: 'fill', ...keys });
+			const removeLimit = limitEachThread(member.pid, THREAD_CORES);
+			const load = driver.run({ mode: 'get', ...keys, clients: 960, seconds: 600 });
+			return {
+				what: new RegExp(`^The (API worker api/0|only actor thread) of ${member.name} is saturated`),
+				repair: async () => {
+					removeLimit();
+					driver.stopLoad();
+					await load.finally(() => driver.close());
+				},
 			};
 		},
 	},

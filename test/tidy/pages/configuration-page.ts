@@ -61,7 +61,7 @@ threads, under the names that \`top -H\` shows (up to 15 characters).
 ### Bottlenecks
 
 While the member is under load, run \`quorate doctor\` or \`quorate top\`, or open the dashboard's Threads view. If a thread has
-been busy for 85% of the last five seconds, they report \`actorSaturated\`, with the lines for the configuration file:
+been busy for 80% of the last five seconds, they report \`actorSaturated\`, with the lines for the configuration file:
 
 \`\`\`text
 The API worker api/0 of m1 is saturated: set "api-workers: 2" in its configuration file, and restart it

@@ -36,7 +36,7 @@ for (const [title, threads, changes, role, settings] of [
 	['a watch worker with too few API workers', own({ 'watch/0': 1, 'api/0': 0.4 }), {}, 'watch', ['api-workers: 2', 'watch-workers: 2']],
 	['a shared thread', BUSY_SINGLE, {}, 'api', ['placement: own', 'api-workers: 2']],
 	['workers that share a thread', [thread('actors', { 'api/0': 0.4, 'api/1': 0.4, 'raft/0': 0.2 })], { apiWorkers: 2 }, 'api', ['placement: own']],
-	['workers with memory for few more', own({ 'api/0': 1, 'api/1': 1 }), { apiWorkers: 2, workersMax: 3 }, 'api', ['api-workers: 3']],
+	['workers with memory for few more', own({ 'api/0': 1, 'api/1': 1, 'api/2': 1 }), { apiWorkers: 3, workersMax: 5 }, 'api', ['api-workers: 5']],
 ] as const) {
 	test(`bottleneck: the advice for ${title} is ${settings.join(', ')}`, () => {
 		const found = find(threads, changes);
@@ -48,7 +48,17 @@ for (const [title, threads, changes, role, settings] of [
 for (const [title, threads, changes, role, remedy] of [
 	['the store is saturated', own({ 'store/0': 0.9, 'api/0': 0.5 }), {}, 'store', /faster CPU.*applies all writes/],
 	['the store is saturated beside the API worker', own({ 'api/0': 1, 'store/0': 0.9 }), {}, 'store', /applies all writes/],
-	['the store would be saturated next', own({ 'api/0': 1, 'store/0': 0.8 }), {}, 'api', /store is busy 80 %/],
+	['the store would be saturated next', own({ 'api/0': 1, 'store/0': 0.8 }), {}, 'api', /at most 25 % before store is saturated/],
+	[
+		'the store is near its CPU limit, although it seldom waits',
+		[
+			thread('api/0', { 'api/0': 1 }, { working: 0.1, waitingForCpu: 0.9 }),
+			thread('store', { 'store/0': 0.5 }, { working: 0.08, waitingForCpu: 0.42 }),
+		],
+		{},
+		'api',
+		/at most 25 % before store/,
+	],
 	['the store takes most of a shared thread', [thread('actors', { 'store/0': 0.8, 'api/0': 0.2 })], {}, 'store', /applies all writes/],
 	['one connection has the traffic', BUSY_API, { connectionShare: 0.9 }, 'api', /one connection carries 90 %/],
 	[

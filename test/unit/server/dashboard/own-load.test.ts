@@ -48,7 +48,7 @@ test('own load: a burst of three seconds is no bottleneck', () => {
 test('own load: a bottleneck stays just below the threshold, and ends two seconds after the load', () => {
 	const second = member();
 	remedyAfterSaturation(second);
-	const found = [0.8, 0.8, 0.8, 0.8, 0.8, 0, 0].map((busy) => second(busy)?.bottleneck !== null);
+	const found = [0.75, 0.75, 0.75, 0.75, 0.75, 0, 0].map((busy) => second(busy)?.bottleneck !== null);
 	assert.deepEqual([found.at(4), found.at(-1)], [true, false]);
 });
 
