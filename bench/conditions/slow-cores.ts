@@ -1,6 +1,7 @@
 /** Emulates many slow cores: a cgroup limits each actor thread to a tenth of a core, so that the threads do not compete for the real cores. */
 import { must } from '../../src/base/assert.ts';
 import { actorThreads, limitEachThread } from '../../test/support/processes/cpu-limits.ts';
+import { parseLoad } from '../harness/loads.ts';
 import { measureWithLoad, type SampleWithLoad } from '../harness/machine-load.ts';
 import type { Measured } from '../harness/results.ts';
 import { sum } from '../harness/sample.ts';
@@ -32,7 +33,9 @@ export const SLOW_LOADS = {
 export const warmEveryWorker: Step<void> = async (session, scale) => {
 	await session.connect(session.endpoints, MANY_CONNECTIONS);
 	for (const { load } of Object.values(SLOW_LOADS)) {
-		await session.measure(load, { warmup: 0, seconds: 5 * scale });
+		await session.fill(load);
+		// With the mix's watchers on all these connections, a single worker falls behind by more than a compaction would keep.
+		await session.observe(load, { ...parseLoad(load).command, keepsHistory: true, warmup: 0, seconds: 5 * scale });
 	}
 };
 
