@@ -79,12 +79,12 @@ export class CallMeter {
 		return this.watch !== null && (seconds >= this.watch.floorSeconds || this.watch.samples > 0);
 	}
 
-	/** An out-of-range code is counted as 2 (UNKNOWN). `isReadOnly` is true for a transaction that contains no write. */
-	end(code: number, seconds: number, isReadOnly = false): void {
+	/** An out-of-range code is counted as 2 (UNKNOWN). `mayWrite` is false for a transaction without a write, and for an oversized request. */
+	end(code: number, seconds: number, mayWrite = true): void {
 		const at = code < this.handled.length ? code : 2;
 		this.handled[at] = (this.handled[at] as number) + 1;
 		this.seconds.observe(seconds);
-		if (!isReadOnly) {
+		if (mayWrite) {
 			this.writes?.ended(at, seconds);
 		}
 		for (const times of this.times) {

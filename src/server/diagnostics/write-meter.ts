@@ -6,13 +6,14 @@ import type { WriteTotals } from '../../protocol/write-history.ts';
 import type { MeteredMethod } from '../grpc/call-metrics.ts';
 
 const WRITE_METHODS: ReadonlySet<string> = new Set(['/etcdserverpb.KV/Put', '/etcdserverpb.KV/DeleteRange', '/etcdserverpb.KV/Txn']);
-/** A request that fails with one of these is itself at fault, so it shows nothing about the cluster. */
+/** A request that fails with one of these is itself at fault, so it shows nothing about the cluster. As in grpc-go, `internal` means malformed. */
 const CLIENT_FAULTS: ReadonlySet<number> = new Set([
 	GRPC.invalidArgument,
 	GRPC.notFound,
 	GRPC.permissionDenied,
 	GRPC.failedPrecondition,
 	GRPC.outOfRange,
+	GRPC.internal,
 	GRPC.unauthenticated,
 ]);
 /** The totals are reported this long after a write, so an idle worker has no timer. */

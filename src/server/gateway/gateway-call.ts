@@ -44,7 +44,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 	#events: RpcStreamEvents | null = null;
 	#timer: NodeJS.Timeout | null = null;
 	#isOver = false;
-	#isReadOnly = false;
+	#mayWrite = true;
 	/** The request of a unary call, kept for slow-call diagnostics. */
 	#request: Uint8Array | null = null;
 	#responseBytes = 0;
@@ -103,7 +103,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 	}
 
 	markReadOnly(): void {
-		this.#isReadOnly = true;
+		this.#mayWrite = false;
 	}
 
 	onSent(done: () => void): void {
@@ -178,6 +178,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 		if (request.kind === 'error') {
 			this.abort(GRPC.invalidArgument, request.text);
 		} else if (request.bytes.length > messageBytesMax) {
+			this.#mayWrite = false;
 			this.abort(GRPC.resourceExhausted, tooLarge(request.bytes.length, messageBytesMax));
 		} else {
 			this.dispatch(request.bytes);
@@ -248,7 +249,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 		}
 		const meter = this.#method?.meter;
 		const seconds = (performance.now() - this.#begunAt) / MILLISECONDS_PER_SECOND;
-		meter?.end(status, seconds, this.#isReadOnly);
+		meter?.end(status, seconds, this.#mayWrite);
 		if (this.#request !== null && meter?.isObserved(seconds) === true) {
 			const metadata = (name: string): string | null => this.metadata(name) ?? this.metadata(`grpcgateway-${name}`);
 			meter.watch?.ended(meter, this.#request, { seconds, status, responseBytes: this.#responseBytes, remoteAddress: this.remoteAddress, metadata });

@@ -24,6 +24,8 @@ const ABANDONED_PUTS = 3;
 const SHARE_MIN = 0.7;
 /** The history keeps three digits. */
 const SHARE_MAX = 1.02;
+/** Just above the limit of a gRPC message. */
+const OVERSIZED_BYTES = 2 * 2 ** 20;
 const WITHIN = { withinMs: 30_000, everyMs: 500 };
 
 interface Timed {
@@ -171,6 +173,8 @@ test('dashboard: write history: a single member counts the writes of gRPC, JSON 
 	await member.client.txn({ success: [{ request_range: { key } }] });
 	assert.equal((await post('txn', { success: [{ request_range: { key: 'aw==' } }] })).status, 200);
 	await assert.rejects(member.client.put('', 'no key'));
+	await assert.rejects(member.client.put('k', 'v'.repeat(OVERSIZED_BYTES)), /larger than max/);
+	assert.equal((await post('put', { key: 'aw==', value: Buffer.alloc(OVERSIZED_BYTES).toString('base64') })).status, 429);
 	await member.client.put('k', 'v');
 	await member.client.txn({ success: [{ request_put: { key } }] });
 	await member.client.delete('k');

@@ -20,6 +20,8 @@ export interface InputListener {
 	/** Stops the read timeout, or starts it again. */
 	setTimed(isTimed: boolean): void;
 	abort(status: number, message: string): void;
+	/** Aborts the call because a message is too large or cannot be read. */
+	rejectMessage(status: number, message: string): void;
 }
 
 /** This much is never refused. The call itself takes as much memory. */
@@ -173,7 +175,7 @@ export class CallInput implements BackloggedCall {
 		const message = this.#reader.take();
 		if (!(message instanceof Uint8Array)) {
 			if (message !== null) {
-				this.#listener.abort(message.status, message.message);
+				this.#listener.rejectMessage(message.status, message.message);
 			}
 			return false;
 		}

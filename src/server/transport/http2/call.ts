@@ -59,7 +59,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	#isReading = true;
 	#hasResponded = false;
 	#isOver = false;
-	#isReadOnly = false;
+	#mayWrite = true;
 	/** True if `send` returned false and the service is waiting for `drained`. Must be cleared only by `#maybeUnblock`, which calls `drained`. */
 	#isBlocked = false;
 	/** Null until the first streamed message. */
@@ -151,7 +151,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	}
 
 	markReadOnly(): void {
-		this.#isReadOnly = true;
+		this.#mayWrite = false;
 	}
 
 	onSent(done: () => void): void {
@@ -382,6 +382,10 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 				this.#ports.ledger.readDeadlineChanged(this);
 			},
 			abort: (status, message) => this.#abort(status, message),
+			rejectMessage: (status, message) => {
+				this.#mayWrite = false;
+				this.#abort(status, message);
+			},
 		};
 		return new CallInput(new GrpcMessageReader(this.#options.messageBytesMax, usesGzip(this.#fields)), listener, this.#ports);
 	}
@@ -489,7 +493,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 			return;
 		}
 		const seconds = (this.#ports.now() - this.#options.openedAt) / MILLISECONDS_PER_SECOND;
-		meter.end(status, seconds, this.#isReadOnly);
+		meter.end(status, seconds, this.#mayWrite);
 		if (request !== null && meter.isObserved(seconds)) {
 			const { remoteAddress } = this;
 			meter.watch?.ended(meter, request, { seconds, status, responseBytes, remoteAddress, metadata: (name) => this.metadata(name) });
