@@ -17,9 +17,8 @@ interface WriteHistoryProps {
 const HEIGHT = 145;
 
 export function WriteHistoryView({ state, history, span }: WriteHistoryProps) {
-	const isMissing = (id: string): boolean => history?.hour.members.every((member) => member.id !== id) === true;
 	// The releases that do not report their threads' load do not record their writes either.
-	const unrecorded = state.members.filter((member) => member.state !== null && member.state.load === undefined && isMissing(member.id));
+	const unrecorded = state.members.filter((member) => member.state !== null && member.state.load === undefined);
 	return (
 		<section class="write-history" aria-label="Write latency history">
 			<div class="row">
