@@ -17,10 +17,10 @@ export function effectiveText({ config, settings, warnings }: Configured): strin
 	const given = new Map(settings.map((setting) => [setting.name, setting]));
 	const lines = NAMES.map((name) => {
 		const setting = given.get(name);
-		const lineOf = (key: string, source: string): string => `${`${key}: ${shown(name, setting, config)}`.padEnd(SOURCE_COLUMN - 1)} # ${source}\n`;
-		// The older name comes first, so that an edit of the current name takes effect.
-		const older = olderNames(name).map((key) => lineOf(key, `the older name of ${name}`));
-		return older.join('') + lineOf(name, setting?.label ?? 'default');
+		// Scripts read and edit the key that earlier releases printed. A second line with the current name would override their edit.
+		const [older] = olderNames(name);
+		const line = `${`${older ?? name}: ${shown(name, setting, config)}`.padEnd(SOURCE_COLUMN - 1)} # ${setting?.label ?? 'default'}\n`;
+		return older === undefined ? line : `## ${name}, under its older name:\n${line}`;
 	});
 	return `${lines.join('')}${warnings.map((warning) => `# ${warning}\n`).join('')}`;
 }

@@ -53,8 +53,12 @@ test('cli: config check: the output loads as a file, and leaves automatic values
 	assert.deepEqual([config.placement, config.apiLanes, warnings], ['auto', 0, []]);
 });
 
-test('cli: config check: an edit of api-workers in the output takes effect', () => {
-	assert.equal(configured(['--config-file=f'], checked().replace('api-workers: 0', 'api-workers: 4')).config.apiLanes, 4);
+test('cli: config check: an edit of api-lanes in the output takes effect, and so does an appended api-workers', () => {
+	const files = [checked().replace('api-lanes: 0', 'api-lanes: 4'), `${checked()}api-workers: 4\n`];
+	assert.deepEqual(
+		files.map((text) => configured(['--config-file=f'], text).config.apiLanes),
+		[4, 4],
+	);
 });
 
 test('cli: config check and the startup log keep the fields with the older names', () => {
