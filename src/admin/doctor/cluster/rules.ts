@@ -43,6 +43,24 @@ export function uncheckedStatus(member: MemberRow): Checked {
 	return member.state.cpuWaitMs == null ? notChecked(where, 'its version or operating system does not report whether it is short of CPU') : PASSED;
 }
 
+/** A notice instead of an unchecked item, because a healthy cluster of 0.8.0 must keep its exit code of 0. */
+export function unmeasuredThreads(members: readonly MemberRow[]): readonly Finding[] {
+	const names = members.filter(({ state }) => state !== null && state.load === undefined).map(titleOf);
+	if (names.length === 0) {
+		return [];
+	}
+	return [
+		{
+			name: 'threadsNotChecked',
+			severity: 'warning',
+			where: names.length === 1 ? (names[0] ?? '') : '',
+			what: `The threads of ${listOf(names)} were not checked for a bottleneck`,
+			why: 'Releases up to 0.8.0 do not report the load of their threads.',
+			remedy: `upgrade ${listOf(names)}`,
+		},
+	];
+}
+
 /** Checks each member's fsync latency since startup. Skips members that already have a slowDisk alert, or that sent no status report. */
 export function judgeFsyncLatency({ members, alerts }: ClusterState, samples: ReadonlyMap<string, readonly Scrape[]>): Checked {
 	const results = members.map((member): Checked => {

@@ -65,6 +65,7 @@ function portsOf(changes: Changes): ClusterPorts {
 			elections: [],
 			cpuWaitMs: 0.1,
 			addonRemedy: null,
+			load: { seconds: 5, threads: [], bottleneck: null, isUndecided: false },
 			metrics: fsyncs(0.001),
 			...(id === 'a1' ? changes.state : {}),
 		};
@@ -157,6 +158,11 @@ test('doctor: cluster: the rules that a member of an earlier release lacks are a
 		findings.map(({ name }) => name),
 		['versionsDiffer'],
 	);
+});
+
+test('doctor: cluster: a member that does not report the load of its threads gets a notice, and the exit code stays 0', async () => {
+	const diagnosis = await examineCluster(portsOf({ state: { load: undefined } }));
+	assert.deepEqual([diagnosis.notices?.map(({ name, where }) => `${name} ${where}`), exitCodeOf(diagnosis)], [['threadsNotChecked a1'], 0]);
 });
 
 test('upgrade: cluster: members whose client URLs serve only gRPC are checked at --endpoints', async () => {
