@@ -56,7 +56,7 @@ function renewalFailures(member: MemberRow, samples: Samples): readonly Alert[] 
 	];
 }
 
-/** A valid certificate raises only a warning, because a critical alert would fail `top` on every cluster with short-lived certificates. */
+/** Only a warning, because a critical alert fails `top` and `upgrade --check`. `doctor` rates the certificate itself, from the member's facts. */
 function expiries(member: MemberRow, samples: Samples, now: number): readonly Alert[] {
 	return samplesOf(samples, 'quorate_certificate_expiry_timestamp_seconds').flatMap(([, { labels, value }]): readonly Alert[] => {
 		const notAfter = value * MILLISECONDS_PER_SECOND;
@@ -68,7 +68,7 @@ function expiries(member: MemberRow, samples: Samples, now: number): readonly Al
 		return [
 			{
 				name: 'certificateExpires',
-				severity: notAfter <= now ? 'critical' : 'warning',
+				severity: 'warning',
 				member: member.id,
 				what: `The certificate of ${titleOf(member)} for ${audience} ${expiry}`,
 				cause: `It is valid until ${new Date(notAfter).toISOString()}. After that, ${audience} reject the connection.`,

@@ -1,4 +1,9 @@
-/** The alerts and notices that depend on rates and latencies. They compare the first and the last of a member's recent scrapes (alert-metrics.ts). */
+/**
+ * The alerts and notices that depend on rates and latencies. They compare the first and the last of a member's recent scrapes (alert-metrics.ts).
+ *
+ * None of the alerts is critical. In every release, a critical alert fails `top`, `explain` and `upgrade --check`, and one client with a short
+ * deadline is enough to make requests fail.
+ */
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { showBytes, showMs } from '../../clients/status/format.ts';
 import { titleOf } from '../../clients/status/member-title.ts';
@@ -20,8 +25,7 @@ interface Failures {
 
 /** Over a shorter window, rates and latencies are too noisy. Failed requests need no such window. */
 const SPAN_MILLISECONDS_MIN = 10_000;
-const FAILED_WARNING = 0.01;
-const FAILED_CRITICAL = 0.05;
+const FAILED_SHARE = 0.01;
 /** Without this minimum, a single failure among five requests would raise an alert. */
 const FAILED_CALLS_MIN = 3;
 /** An alert about failures ends this long after the last one. A client whose requests time out fails once in about seven seconds. */
@@ -29,7 +33,7 @@ const FAILURE_AGE_MILLISECONDS_MAX = 10_000;
 const SERVER_FAILURES: Failures = {
 	codes: new Set(['Unknown', 'Internal', 'Unavailable', 'DataLoss', 'DeadlineExceeded']),
 	verb: 'failing',
-	causes: 'a missing leader, a slow quorum or an overloaded member',
+	causes: "a missing leader, a slow quorum, an overloaded member, or a client's short deadline",
 };
 /** A healthy member returns these too. A full store has its own alert. */
 const REJECTIONS: Failures = {
@@ -42,8 +46,7 @@ const CALL_MILLISECONDS = 150;
 const SLOW_TOLERATED = 5;
 /** These methods wait for long work on purpose. */
 const LONG_METHODS: ReadonlySet<string> = new Set(['Defragment', 'Compact', 'Hash', 'HashKV']);
-const FSYNC_WARNING_MILLISECONDS = 500;
-const FSYNC_CRITICAL_MILLISECONDS = 1_000;
+const FSYNC_MILLISECONDS = 500;
 const COMMIT_MILLISECONDS = 250;
 const BEHIND_SHARE = 0.5;
 const FAILED_PROPOSALS_PER_SECOND = 5;
@@ -117,7 +120,7 @@ function failedCalls(member: MemberRow, scrapes: readonly Scrape[], failures: Fa
 	const all = callsOf(span);
 	const failing = [...callsOf(span, codes)]
 		.map(([method, failed]) => ({ method, failed, share: failed / (all.get(method) ?? failed) }))
-		.filter(({ failed, share }) => failed >= FAILED_CALLS_MIN && share > FAILED_WARNING);
+		.filter(({ failed, share }) => failed >= FAILED_CALLS_MIN && share > FAILED_SHARE);
 	if (failing.length === 0) {
 		return [];
 	}
@@ -125,7 +128,7 @@ function failedCalls(member: MemberRow, scrapes: readonly Scrape[], failures: Fa
 	return [
 		{
 			name: 'etcdHighNumberOfFailedGRPCRequests',
-			severity: failing.some(({ share }) => share > FAILED_CRITICAL) ? 'critical' : 'warning',
+			severity: 'warning',
 			member: member.id,
 			what: `gRPC requests are ${verb} on ${titleOf(member)}`,
 			cause: `${shares.join(' and ')} requests failed. Typical causes are ${causes}.`,
@@ -186,11 +189,11 @@ function slowCallRemedy(method: string): string {
 
 function disks(member: MemberRow, span: Span): readonly Alert[] {
 	const found: Alert[] = [];
-	const fsync = p99Above(FSYNC_WARNING_MILLISECONDS, span, histogramOf('etcd_disk_wal_fsync_duration_seconds', span));
+	const fsync = p99Above(FSYNC_MILLISECONDS, span, histogramOf('etcd_disk_wal_fsync_duration_seconds', span));
 	if (fsync !== null) {
 		found.push({
 			name: 'etcdHighFsyncDurations',
-			severity: fsync > FSYNC_CRITICAL_MILLISECONDS ? 'critical' : 'warning',
+			severity: 'warning',
 			member: member.id,
 			what: `High fsync latency on ${titleOf(member)}`,
 			cause: `The p99 latency of WAL fsyncs is ${showMs(fsync)} ms.`,
@@ -276,7 +279,7 @@ function logArchive(member: MemberRow, { samples }: Scrape): readonly Alert[] {
 	return [
 		{
 			name: 'quorateBackupLogBehind',
-			severity: isLagging ? 'critical' : 'warning',
+			severity: 'warning',
 			member: member.id,
 			what: `Log archiving is failing or lagging on ${titleOf(member)}`,
 			cause: lagSeconds === 0 ? 'There is no recovery point yet.' : `The latest recovery point is ${Math.round(lagSeconds)} seconds old.`,

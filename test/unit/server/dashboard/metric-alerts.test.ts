@@ -40,14 +40,14 @@ function buckets(name: string, labels: string, counts: Readonly<Record<string, n
 	return [...lines, `${name}_count{${labels}} ${Math.max(...Object.values(counts))}`];
 }
 
-test('dashboard alerts: measured: failed requests are a warning above 1 % and critical above 5 %', () => {
+test('dashboard alerts: measured: failed requests are a warning above 1 %, and never critical, which would fail top and upgrade --check', () => {
 	const handled = (ok: number, failed: number) => [
 		`grpc_server_handled_total{${PUT},grpc_code="OK"} ${ok}`,
 		`grpc_server_handled_total{${PUT},grpc_code="Unavailable"} ${failed}`,
 	];
 	assert.deepEqual(found(handled(100, 0), handled(1_100, 10)), []);
 	assert.deepEqual(found(handled(100, 0), handled(1_100, 20)), ['etcdHighNumberOfFailedGRPCRequests warning']);
-	assert.deepEqual(found(handled(100, 0), handled(1_100, 100)), ['etcdHighNumberOfFailedGRPCRequests critical']);
+	assert.deepEqual(found(handled(100, 0), handled(1_100, 100)), ['etcdHighNumberOfFailedGRPCRequests warning']);
 	assert.deepEqual(found(handled(100, 0), handled(101, 2)), []);
 });
 
@@ -56,7 +56,7 @@ function failures(code: string, labels = PUT): readonly string[] {
 }
 
 test('dashboard alerts: measured: failed requests are reported within two seconds', () => {
-	assert.deepEqual(namesOf(evaluate([[], failures('Unavailable')], {}, 2_000)), ['etcdHighNumberOfFailedGRPCRequests critical']);
+	assert.deepEqual(namesOf(evaluate([[], failures('Unavailable')], {}, 2_000)), ['etcdHighNumberOfFailedGRPCRequests warning']);
 });
 
 test('dashboard alerts: measured: failures that have ended are not reported after ten seconds', () => {
@@ -68,16 +68,16 @@ test("dashboard alerts: measured: a client's own errors are only a notice, and a
 	assert.deepEqual(found([], failures('DeadlineExceeded', 'grpc_type="unary",grpc_service="v3lockpb.Lock",grpc_method="Lock"')), []);
 });
 
-test('dashboard alerts: measured: a cause precedes the failed requests, although they are more severe', () => {
+test('dashboard alerts: measured: a cause precedes the failed requests', () => {
 	const disk = { roomBytes: -1, isShort: true, isStalled: false };
-	assert.deepEqual(found([], failures('Unavailable'), { disk }), ['littleDisk warning', 'etcdHighNumberOfFailedGRPCRequests critical']);
+	assert.deepEqual(found([], failures('Unavailable'), { disk }), ['littleDisk warning', 'etcdHighNumberOfFailedGRPCRequests warning']);
 });
 
 test('dashboard alerts: measured: a certificate is reported from 30 days before it expires', () => {
 	const days = (count: number) => [`quorate_certificate_expiry_timestamp_seconds{endpoint="peer"} ${count * 86_400}`];
 	assert.deepEqual(
 		[found([], days(30)), found([], days(29)), found([], days(-1))],
-		[[], ['certificateExpires warning'], ['certificateExpires critical']],
+		[[], ['certificateExpires warning'], ['certificateExpires warning']],
 	);
 });
 
@@ -108,7 +108,7 @@ test('dashboard alerts: measured: several slow methods raise one notice', () => 
 
 test('dashboard alerts: measured: slow fsyncs and commits count only within the observed window', () => {
 	const fsync = (bound: string) => buckets('etcd_disk_wal_fsync_duration_seconds', '', { [bound]: 90, '4': 100, '+Inf': 100 });
-	assert.deepEqual(found([], fsync('0.1')), ['etcdHighFsyncDurations critical']);
+	assert.deepEqual(found([], fsync('0.1')), ['etcdHighFsyncDurations warning']);
 	assert.deepEqual(found(fsync('0.1'), fsync('0.1')), []);
 	const commit = buckets('etcd_disk_backend_commit_duration_seconds', '', { '0.2': 90, '0.4': 100, '+Inf': 100 });
 	assert.deepEqual(found([], commit), ['etcdHighCommitDurations warning']);
@@ -154,4 +154,8 @@ test('dashboard alerts: measured: background writes that are behind for most of 
 	const behind = (seconds: number) => [`quorate_disk_write_back_behind_seconds_total ${seconds}`];
 	assert.deepEqual(found(behind(100), behind(105)), []);
 	assert.deepEqual(found(behind(100), behind(115)), ['quorateBackgroundWritesBehind warning']);
+});
+
+test('dashboard alerts: measured: a lagging log archive raises a warning', () => {
+	assert.deepEqual(found([], ['quorate_backup_log_behind_seconds 601']), ['quorateBackupLogBehind warning']);
 });
