@@ -1,12 +1,14 @@
 /** Reads the counters that show whether another thread of this process would find a free CPU. */
 import { availableParallelism } from 'node:os';
-import { cpuQuota, readText } from './process-limits.ts';
+import { cpuQuota, readText, throttledSeconds } from './process-limits.ts';
 
 export interface CpuSupply {
 	/** The number of cores that the process may use. A container's limit can make it a fraction. */
 	readonly cores: number;
 	/** The CPU time of the process. */
 	readonly usedSeconds: number;
+	/** The time for which a CPU limit has stopped the process. */
+	readonly throttledSeconds: number;
 	/** The idle time of the CPUs on which the process may run, or null if the system does not report it. */
 	readonly idleSeconds: number | null;
 	/** True if the calling thread is in a CPU cgroup of its own. A limit there makes the thread slow, but leaves the CPU free for other threads. */
@@ -22,6 +24,7 @@ export function readCpuSupply(): CpuSupply {
 	return {
 		cores: Math.min(cpuQuota(), availableParallelism()),
 		usedSeconds: (user + system) / MICROSECONDS_PER_SECOND,
+		throttledSeconds: throttledSeconds(),
 		idleSeconds: idleSecondsOf({ stat: readText('/proc/stat'), status: readText('/proc/self/status') }),
 		hasThreadLimit: readText('/proc/thread-self/cgroup') !== readText('/proc/self/cgroup'),
 	};

@@ -150,7 +150,7 @@ export interface LoadState {
 	readonly seconds: number;
 	readonly threads: readonly ThreadState[];
 	readonly bottleneck: Bottleneck | null;
-	/** True if a thread is saturated, but has not been watched long enough to tell a bottleneck from a burst. */
+	/** True if a thread is saturated or the CPU limit is used up, but it has not been watched long enough to tell a bottleneck from a burst. */
 	readonly isUndecided: boolean;
 }
 

@@ -82,6 +82,7 @@ const LATE_RTT_FACTOR = 3;
 const LATE_MILLISECONDS = 300;
 const LATE_RTT_FACTOR_FAR = 1.5;
 const SLOW_MAX = 10;
+const NO_LOAD: LoadReport = { load: null, isSlowThread: false, isAtCpuLimit: false };
 
 interface MigrationInputs {
 	readonly lag: number | null;
@@ -155,7 +156,7 @@ export class OwnState {
 		}
 		this.#transfers = view?.transfers ?? this.#transfers;
 		const placement = view === null ? null : withoutTransfers(view);
-		const load = this.#ports.load?.sample(page, activity.traffic, performance.now()) ?? { load: null, isSlowThread: false };
+		const load = this.#ports.load?.sample(page, activity.traffic, performance.now()) ?? NO_LOAD;
 		return worker.reader.read((store) => this.#compose(store, { figures, raft, progress: progress ?? [], metrics, activity, placement, ...load }));
 	}
 
@@ -163,7 +164,7 @@ export class OwnState {
 		return new Promise((resolve) => this.#ports.worker.fetchPeerStats(resolve));
 	}
 
-	#compose(view: ReadView, { figures, raft, progress, metrics, activity, placement, load, isSlowThread }: ReportInputs): MemberState {
+	#compose(view: ReadView, { figures, raft, progress, metrics, activity, placement, load, isSlowThread, isAtCpuLimit }: ReportInputs): MemberState {
 		const { memberId, heartbeatMs, electionMs, quotaBytes, v2AnonymousAccess } = this.#options;
 		const { worker, storeSizes } = this.#ports;
 		const { backups } = activity;
@@ -193,9 +194,9 @@ export class OwnState {
 			overload: activity.overload,
 			addonRemedy: this.#ports.addonRemedy,
 			cpuWaitMs,
-			isShortOfCpu: (cpuWaitMs ?? 0) >= SHORTAGE_MILLISECONDS && !isSlowThread,
+			isShortOfCpu: isAtCpuLimit || ((cpuWaitMs ?? 0) >= SHORTAGE_MILLISECONDS && !isSlowThread),
 			load,
-			isCpuThrottled: (this.#ports.throttledSeconds?.() ?? 0) > this.#throttledBefore,
+			isCpuThrottled: isAtCpuLimit || (this.#ports.throttledSeconds?.() ?? 0) > this.#throttledBefore,
 			isV2Exposed: v2AnonymousAccess && isV2Exposed(view),
 			alarms: listAlarms(view).map(({ kind, memberId: of }) => ({ kind: ALARM_NAMES[kind], member: BigInt.asUintN(64, of).toString(16) })),
 			links: figures.members.map((each) => toLink(each, heartbeatMs)),

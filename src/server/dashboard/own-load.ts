@@ -10,6 +10,7 @@ import { ThreadLoads } from './thread-loads.ts';
 interface CpuSupply {
 	readonly cores: number;
 	readonly usedSeconds: number;
+	readonly throttledSeconds: number;
 	readonly idleSeconds: number | null;
 	readonly hasThreadLimit: boolean;
 }
@@ -18,10 +19,14 @@ export interface LoadReport {
 	readonly load: LoadState | null;
 	/** True if this thread waits for a CPU only because of its own limit. The member is then not short of CPU. */
 	readonly isSlowThread: boolean;
+	/** True if the process has used up its CPU limit for a whole window. The mean wait for a CPU can miss this, because most waits remain short. */
+	readonly isAtCpuLimit: boolean;
 }
 
 /** With hysteresis, so that the diagnosis of a thread near the threshold does not come and go. */
 const BUSY_MIN = { begins: 0.8, goesOn: 0.7 } as const;
+/** A process is at its CPU limit if it uses this part of the limit, and is stopped for this part of the time. Bursts alone cause only the latter. */
+const CPU_LIMIT = { usedMin: 0.8, throttledMin: 0.1 } as const;
 /** Below this, the busiest connection may be that of a dashboard. */
 const CONNECTION_BYTES_PER_SECOND_MIN = 200_000;
 
@@ -44,11 +49,14 @@ export class OwnLoad {
 		const measured = this.#threads.sample(page, now);
 		if (measured === null || before === null) {
 			this.#wasSaturated = false;
-			return { load: null, isSlowThread: supply.hasThreadLimit };
+			return { load: null, isSlowThread: supply.hasThreadLimit, isAtCpuLimit: false };
 		}
 		const { seconds, threads } = measured;
 		const idle = supply.idleSeconds === null ? Number.POSITIVE_INFINITY : (supply.idleSeconds - (before.value.idleSeconds ?? 0)) / seconds;
-		const freeCores = Math.max(0, Math.min(idle, supply.cores - (supply.usedSeconds - before.value.usedSeconds) / seconds));
+		const usedCores = (supply.usedSeconds - before.value.usedSeconds) / seconds;
+		const freeCores = Math.max(0, Math.min(idle, supply.cores - usedCores));
+		const throttled = (supply.throttledSeconds - before.value.throttledSeconds) / seconds;
+		const isLimited = usedCores >= CPU_LIMIT.usedMin * supply.cores && throttled >= CPU_LIMIT.throttledMin;
 		const { bytesPerSecond, busiestBytesPerSecond } = traffic;
 		const connectionShare = busiestBytesPerSecond < CONNECTION_BYTES_PER_SECOND_MIN ? 0 : busiestBytesPerSecond / bytesPerSecond;
 		const busyMin = BUSY_MIN[this.#wasSaturated ? 'goesOn' : 'begins'];
@@ -56,6 +64,7 @@ export class OwnLoad {
 		const found = findBottleneck({ ...this.#settings, threads, busyMin, freeCores, connectionShare });
 		const bottleneck = isWholeWindow ? found : null;
 		this.#wasSaturated = bottleneck !== null;
-		return { load: { seconds, threads, bottleneck, isUndecided: found !== bottleneck }, isSlowThread: supply.hasThreadLimit };
+		const load = { seconds, threads, bottleneck, isUndecided: !isWholeWindow && (found !== null || isLimited) };
+		return { load, isSlowThread: supply.hasThreadLimit, isAtCpuLimit: isWholeWindow && isLimited };
 	}
 }

@@ -11,7 +11,16 @@ import { judgeMember, uncheckedMachine } from '../member/rules.ts';
 import { mergeFindings, withCurrentAlerts } from './current-alerts.ts';
 import { judgeAlerts, MEMBER_DOWN } from './reachability.ts';
 import { awaitReports, type Reports } from './reports.ts';
-import { alertToFinding, type FactsReport, judgeAddresses, judgeDifferences, judgeFsyncLatency, uncheckedOptions, uncheckedStatus, unmeasuredThreads } from './rules.ts';
+import {
+	alertToFinding,
+	type FactsReport,
+	judgeAddresses,
+	judgeDifferences,
+	judgeFsyncLatency,
+	uncheckedOptions,
+	uncheckedStatus,
+	unmeasuredThreads,
+} from './rules.ts';
 import { judgeSecurity, uncheckedSecurity } from './security.ts';
 import { withStarvedMembers } from './starved.ts';
 import { compareStores, type Hash } from './stores.ts';

@@ -8,7 +8,13 @@ const NO_TRAFFIC = { bytesPerSecond: 0, busiestBytesPerSecond: 0 };
 /** Returns a function that lets a second pass in which the API worker has the given load, and returns the report. */
 function member({ cores = 4, idleCores = 3, traffic = NO_TRAFFIC } = {}) {
 	const totals = { seconds: 0, busy: 0 };
-	const own = new OwnLoad(SETTINGS, () => ({ cores, usedSeconds: totals.busy, idleSeconds: idleCores * totals.seconds, hasThreadLimit: false }));
+	const own = new OwnLoad(SETTINGS, () => ({
+		cores,
+		usedSeconds: totals.busy,
+		throttledSeconds: 0,
+		idleSeconds: idleCores * totals.seconds,
+		hasThreadLimit: false,
+	}));
 	return (busy: number, seconds = 1) => {
 		totals.seconds += seconds;
 		totals.busy += busy * seconds;
@@ -71,5 +77,32 @@ test("own load: a connection with little traffic, such as a dashboard's, is not 
 	assert.deepEqual(
 		remedies.map((remedy) => remedy.includes('one connection')),
 		[false, true],
+	);
+});
+
+/** Returns the reports of six seconds in a container that is limited to half a core. */
+function inContainer({ usedCores, throttled }: { readonly usedCores: number; readonly throttled: number }) {
+	let seconds = 0;
+	const supply = () => ({
+		cores: 0.5,
+		usedSeconds: usedCores * seconds,
+		throttledSeconds: throttled * seconds,
+		idleSeconds: null,
+		hasThreadLimit: false,
+	});
+	const own = new OwnLoad(SETTINGS, supply);
+	return Array.from({ length: 6 }, () => own.sample('', NO_TRAFFIC, 1_000 * ++seconds));
+}
+
+test('own load: a CPU limit that is used up is reported after five seconds, although no thread is saturated', () => {
+	const states = inContainer({ usedCores: 0.48, throttled: 0.3 }).map(({ load, isAtCpuLimit }) => [load?.isUndecided, isAtCpuLimit]);
+	assert.deepEqual(states.slice(1), [...Array(4).fill([true, false]), [false, true]]);
+});
+
+test('own load: neither throttled bursts nor a high load without throttling use up a CPU limit', () => {
+	const last = [inContainer({ usedCores: 0.2, throttled: 0.3 }), inContainer({ usedCores: 0.48, throttled: 0 })].map((reports) => reports.at(-1));
+	assert.deepEqual(
+		last.map((report) => report?.isAtCpuLimit),
+		[false, false],
 	);
 });
