@@ -87,7 +87,7 @@ async function openFeatures(context: ApiContext) {
 	const { account, callers, listen } = await prepareClientPort(context);
 	const diskGates = openDiskGates(context);
 	const diagnostics = await openDiagnostics(context);
-	const v2 = config.enableV2 ? openV2(context, { changes, account, forwarding: diskGates.forwarding, writes: diagnostics.writes }) : [];
+	const v2 = config.enableV2 ? openV2(context, { changes, account, forwarding: diskGates.forwarding, writes: diagnostics.writes }) : null;
 	const isReconciling = workerId === 0 && config.statefulset !== '';
 	const reconciler = isReconciling ? (await import('../src/services/statefulset/wiring.ts')).openReconciler(context) : null;
 	const dashboard = await openWorkerDashboard(context, account.freshness, () => ({
@@ -107,7 +107,7 @@ async function openFeatures(context: ApiContext) {
 		migration,
 		backups,
 		dashboard,
-		metrics: () => [worker, frontEnd, backups?.manager, migration].flatMap((part) => part?.metrics() ?? []),
+		metrics: () => [worker, frontEnd, backups?.manager, migration, v2].flatMap((part) => part?.metrics() ?? []),
 		accept: async (): Promise<void> => {
 			if (workerId === 0) {
 				guardDisk(context);
@@ -117,7 +117,7 @@ async function openFeatures(context: ApiContext) {
 			pollVoterDisks(context, diskGates);
 			reconciler?.begin();
 			migration.refresh();
-			const routes = [...diagnostics.routes, facts, ...(backups?.routes ?? []), ...v2];
+			const routes = [...diagnostics.routes, facts, ...(backups?.routes ?? []), ...(v2?.routes ?? [])];
 			frontEnd = await listen({ changes, diskGates, migration, routes, writingRoutes: dashboard.routesOf, watchCalls: diagnostics.watch });
 		},
 		leave: async () => reconciler?.depart(),

@@ -34,6 +34,7 @@ const SHOWN = [
 	'quorate_thread_mailbox_depth',
 	'quorate_thread_turn_seconds',
 	'quorate_tuning_',
+	'quorate_v2_responses_total',
 	'quorate_write_',
 ];
 const SHOWN_NAME = new RegExp(`^(?:${SHOWN.join('|')})`);

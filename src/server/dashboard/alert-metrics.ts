@@ -8,7 +8,7 @@ export type Scrapes = ReadonlyMap<string, readonly Scrape[]>;
 const WINDOW_MILLISECONDS = 20_000;
 /** Other lines are not parsed, because that work would delay requests. */
 const USED =
-	/^(?:grpc_server_handled_total|grpc_server_handling_seconds_bucket|etcd_disk_|etcd_mvcc_|etcd_server_proposals_failed_|quorate_(?:disk|backup_log|certificate)_)/;
+	/^(?:grpc_server_handled_total|grpc_server_handling_seconds_bucket|etcd_disk_|etcd_mvcc_|etcd_server_proposals_failed_|quorate_(?:disk|backup_log|certificate|v2)_)/;
 
 /** `at` is from performance.now(). */
 export function withScrape(before: readonly Scrape[], lines: readonly string[], at: number): readonly Scrape[] {

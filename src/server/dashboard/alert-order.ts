@@ -24,7 +24,7 @@ const ORDER: readonly (readonly string[])[] = [
 	['cpuSaturated'],
 	['slowDisk', 'slowNetwork', 'memberBusy'],
 	['etcdHighFsyncDurations', 'etcdHighCommitDurations', 'quorateBackgroundWritesBehind'],
-	['etcdHighNumberOfFailedGRPCRequests', 'etcdHighNumberOfFailedProposals'],
+	['etcdHighNumberOfFailedGRPCRequests', 'etcdHighNumberOfFailedHTTPRequests', 'etcdHighNumberOfFailedProposals'],
 	['etcdDatabaseQuotaLowSpace'],
 	['quorateBackupOverdue', 'quorateBackupFailed', 'quorateBackupLogBehind'],
 	['etcdMemberCommunicationSlow', 'behind', 'oneWay'],

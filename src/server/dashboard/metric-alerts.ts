@@ -57,6 +57,8 @@ const ARCHIVE_LAG_SECONDS_MAX = 600;
 /** Only writes have a latency breakdown. A Txn without writes has none either. */
 const WRITES: ReadonlySet<string> = new Set(['Put', 'DeleteRange', 'Txn']);
 const CPU_REMEDY = 'relieve the CPU first, because this member is short of it';
+/** Stands in for a gRPC method, so that one rule covers both APIs. */
+const V2_KEYS = '/v2/keys';
 const IN_USE = 'etcd_mvcc_db_total_size_in_use_in_bytes';
 
 /** `scrapes` are oldest first. */
@@ -91,7 +93,7 @@ export function hasFailedCalls(scrapes: readonly Scrape[], { codes }: Failures =
 	const now = scrapes.at(-1)?.at ?? 0;
 	const first = scrapes.findLastIndex(({ at }) => now - at >= FAILURE_AGE_MILLISECONDS_MAX);
 	const span = spanOf(scrapes.slice(Math.max(0, first)));
-	return span !== null && [...callsOf(span, codes).values()].some((calls) => calls > 0);
+	return span !== null && [...requestsOf(span, codes).values()].some((calls) => calls > 0);
 }
 
 function spanOf(scrapes: readonly Scrape[]): Span | null {
@@ -110,6 +112,13 @@ function callsOf({ first, last }: Span, codes: ReadonlySet<string> | null = null
 	);
 }
 
+/** Like `callsOf`, with the requests for v2 keys. Their failures have the status 5xx, and count as Unavailable. */
+function requestsOf(span: Span, codes: ReadonlySet<string> | null = null): ReadonlyMap<string, number> {
+	const isCounted = (outcome: string): boolean => codes === null || (outcome === 'failed' && codes.has('Unavailable'));
+	const v2 = increases(span.first, span.last, 'quorate_v2_responses_total', ({ outcome = '' }) => (isCounted(outcome) ? V2_KEYS : null));
+	return new Map([...callsOf(span, codes), ...v2]);
+}
+
 /** Raises one alert for all affected methods, because they usually have one cause. */
 function failedCalls(member: MemberRow, scrapes: readonly Scrape[], failures: Failures): readonly Alert[] {
 	const { codes, verb, causes } = failures;
@@ -117,22 +126,25 @@ function failedCalls(member: MemberRow, scrapes: readonly Scrape[], failures: Fa
 	if (span === null || !hasFailedCalls(scrapes, failures)) {
 		return [];
 	}
-	const all = callsOf(span);
-	const failing = [...callsOf(span, codes)]
+	const all = requestsOf(span);
+	const failing = [...requestsOf(span, codes)]
 		.map(([method, failed]) => ({ method, failed, share: failed / (all.get(method) ?? failed) }))
 		.filter(({ failed, share }) => failed >= FAILED_CALLS_MIN && share > FAILED_SHARE);
 	if (failing.length === 0) {
 		return [];
 	}
 	const shares = failing.map(({ method, share }) => `${(100 * share).toFixed(1)} % of ${method}`);
+	const isOnlyV2 = failing.every(({ method }) => method === V2_KEYS);
 	return [
 		{
-			name: 'etcdHighNumberOfFailedGRPCRequests',
+			name: isOnlyV2 ? 'etcdHighNumberOfFailedHTTPRequests' : 'etcdHighNumberOfFailedGRPCRequests',
 			severity: 'warning',
 			member: member.id,
-			what: `gRPC requests are ${verb} on ${titleOf(member)}`,
+			what: `${isOnlyV2 ? 'v2' : 'gRPC'} requests are ${verb} on ${titleOf(member)}`,
 			cause: `${shares.join(' and ')} requests failed. Typical causes are ${causes}.`,
-			remedy: "check the dashboard's Load view for the affected methods, and the member log for the cause",
+			remedy: isOnlyV2
+				? "read the cause in the clients' error responses, or in the member log"
+				: "check the dashboard's Load view for the affected methods, and the member log for the cause",
 		},
 	];
 }

@@ -6,6 +6,7 @@ import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
 import { isV2Exposed } from '../auth/v2-exposure.ts';
 import type { ApiContext } from '../wiring.ts';
 import { repeat } from '../wiring.ts';
+import { V2ResponseCounts } from './response-counts.ts';
 import type { V2RoutesPorts } from './routes.ts';
 import { v2Routes } from './routes.ts';
 
@@ -24,7 +25,9 @@ export function openV2({ config, worker, workers, readers, pools }: ApiContext, 
 		anonymousAccess,
 		writes,
 	};
-	return v2Routes({ ...ports, worker, workers, later: fairQueue.later, quota, pool: pools.output }, options);
+	const routes = v2Routes({ ...ports, worker, workers, later: fairQueue.later, quota, pool: pools.output }, options);
+	const responses = new V2ResponseCounts();
+	return { routes: routes.map((route) => responses.counted(route)), metrics: () => responses.metrics() };
 }
 
 /** Polls, because API workers are not notified when auth is enabled. */

@@ -15,7 +15,7 @@ const SUBJECTS: readonly (readonly [string, RegExp])[] = [
 	['Members and peer network', /network_(peer|disconnected|active|known|snapshot)|quorate_peer_|member_slot|snapshots_refused/],
 	['Leases', /lease/],
 	['v3 watches', /watch(?!ers$|_requests)|mvcc_events|pending_events|slow_watcher|mvcc_watcher/],
-	['v2 keys', /debugging_store_/],
+	['v2 keys', /debugging_store_|quorate_v2_/],
 	[
 		'Store: keys, revisions, compaction, space',
 		/mvcc|backend|quota|snap_|defrag|auth_revision|store_comparison|quorate_(prefix|disk|storage|store)_/,
