@@ -281,13 +281,14 @@ function cpuShortage(members: readonly MemberRow[]): readonly Alert[] {
 	}
 	const waits = short.map((member) => `${showMs(member.state?.cpuWaitMs ?? 0)} ms on ${titleOf(member)}`);
 	const throttled = short.filter(({ state }) => state?.isCpuThrottled).map(titleOf);
+	const limit = throttled.length === 0 ? '' : `The CPU limit is used up on ${listOf(throttled)}. `;
 	return [
 		{
 			name: 'cpuSaturated',
 			severity: 'warning',
 			member: short.length === 1 ? (short[0]?.id ?? '') : '',
 			what: `${listOf(short.map(titleOf))} ${short.length === 1 ? 'is' : 'are'} short of CPU`,
-			cause: `Each time a thread has work, it first waits for a CPU: on average ${listOf(waits)}. The measured disk and network latencies include such waits.`,
+			cause: `${limit}Each time a thread has work, it first waits for a CPU: on average ${listOf(waits)}. The measured disk and network latencies include such waits.`,
 			remedy:
 				throttled.length > 0
 					? `raise the container's CPU limit, which throttles ${listOf(throttled)}`

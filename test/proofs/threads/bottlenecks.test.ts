@@ -85,10 +85,10 @@ async function measure<T>(open: OpenWorkload, settings: readonly string[], diagn
 }
 
 for (const [title, each] of Object.entries(CASES)) {
-	test(`threads: bottleneck: ${title} is named, and the advice works`, async (t) => {
+	test(`threads: bottleneck: ${title} is named, and the advice works`, async () => {
 		const before = await measure(each.workload, each.settings, async ({ clientUrl }) => {
 			const [finding] = (await quorateDoctor(['--endpoints', clientUrl])).findings;
-			t.diagnostic(JSON.stringify(finding ?? null));
+			console.log(`figure: ${title}: ${finding?.what}: ${finding?.remedy}`);
 			assert.match(finding?.what ?? 'no finding', each.what);
 			const { stdout } = await quorateCtl(clientUrl, ['top']);
 			assert.ok(stdout.includes(finding.what), stdout);
@@ -110,7 +110,9 @@ for (const [title, each] of Object.entries(CASES)) {
 		assert.match(advised.join('\n'), each.advises, remedy);
 		const after = await measure(each.workload, [...each.settings, ...advised]);
 		const gain = after.perSecond / before.perSecond;
-		t.diagnostic(`${advised.join(', ')}: ${Math.round(before.perSecond)} to ${Math.round(after.perSecond)} per second, ${gain.toFixed(2)} times`);
+		console.log(
+			`figure: ${advised.join(', ')}: ${Math.round(before.perSecond)} to ${Math.round(after.perSecond)} per second, ${gain.toFixed(2)} times`,
+		);
 		assert.ok(gain >= GAIN_MIN, `the throughput is ${gain.toFixed(2)} times as high`);
 	});
 }

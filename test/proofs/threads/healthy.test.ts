@@ -14,7 +14,7 @@ const DOWN_MS = 15_000;
 const DOCTOR_RUNS = 3;
 const POLL_MS = 250;
 
-test('threads: healthy: a moderate load and a restart of the leader cause no finding about threads', (t) =>
+test('threads: healthy: a moderate load and a restart of the leader cause no finding about threads', () =>
 	withCluster(3, { flags: { 'election-timeout': '1000' } }, async (cluster) => {
 		const [restarted, observed, driver] = [await cluster.leader(), await cluster.follower(), new Driver(1, null)];
 		const endpoints = cluster.members.filter((member) => member !== restarted).map(({ clientUrl }) => clientUrl);
@@ -43,7 +43,7 @@ test('threads: healthy: a moderate load and a restart of the leader cause no fin
 				}
 			}
 			const { requests, errors } = await load;
-			t.diagnostic(JSON.stringify({ requests, errors, busiest, found: [...found] }));
+			console.log(`figure: ${JSON.stringify({ requests, errors, busiest, found: [...found] })}`);
 		} finally {
 			clearInterval(poll);
 			driver.stopLoad();

@@ -118,7 +118,7 @@ for (const [title, start] of Object.entries(LOADS)) {
 			];
 		});
 		const show = (row) => `${row.figure} ${Math.round(100 * row.own)}/${Math.round(100 * row.kernel)}`;
-		t.diagnostic(`reported/kernel in percent: ${rows.map(show).join(', ')}`);
+		console.log(`figure: reported/kernel in percent: ${rows.map(show).join(', ')}`);
 		assert.deepEqual(rows.filter((row) => !(Math.abs(row.own - row.kernel) <= TOLERANCE)).map(show), []);
 	});
 }

@@ -163,6 +163,7 @@ test('dashboard alerts: members that are short of CPU are named first, and their
 test("dashboard: alerts: a shortage of CPU names the members that their container's limit throttles", () => {
 	const [alert] = find([row('a', { isShortOfCpu: true }), row('b', { isShortOfCpu: true, isCpuThrottled: true })]);
 	assert.match(alert.remedy, /^raise the container's CPU limit, which throttles \S*b$/);
+	assert.match(alert.cause, /^The CPU limit is used up on mb\. /);
 });
 
 function lossyLink(id: string, hasLowRto = true): LinkState {
