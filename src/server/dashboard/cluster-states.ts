@@ -23,8 +23,8 @@ export interface PolledMember {
 export interface ClusterStatePorts {
 	readonly worker: ApiWorker;
 	readonly own: { report(): Promise<MemberState | null> };
-	/** Fetches another member's report as JSON. Resolves to null if it does not respond. */
-	readonly fetchReport: (member: PolledMember) => Promise<string | null>;
+	/** Fetches another member's report as JSON. Resolves to null if it does not respond. With `isSlow`, the timeout is longer. */
+	readonly fetchReport: (member: PolledMember, options: { readonly isSlow: boolean }) => Promise<string | null>;
 	readonly pace: Pace;
 	readonly memberId: string;
 	readonly writes: boolean;
@@ -152,9 +152,11 @@ export class ClusterStates {
 	}
 
 	async #pollPeer(member: PolledMember): Promise<MemberState | null> {
-		const { fetchReport, pace } = this.#ports;
+		const { fetchReport, pace, memberId } = this.#ports;
+		// A member that is short of CPU keeps its connections, but needs seconds for the report that would show the shortage.
+		const isConnected = this.#reports.get(memberId)?.state.links.some(({ id, isUp }) => id === member.id && isUp) === true;
 		await pace();
-		const json = await fetchReport(member);
+		const json = await fetchReport(member, { isSlow: isConnected && this.#failed.has(member.id) });
 		await pace();
 		return parse(json, member.id);
 	}

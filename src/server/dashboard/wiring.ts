@@ -23,6 +23,9 @@ import { pageRoutes } from './page-route.ts';
 import { rttHistoryRoute } from './rtt-history-route.ts';
 import { spaceRoute } from './space-route.ts';
 
+/** The timeout for the report of a connected member whose last report did not arrive in time. */
+const SLOW_STATE_MILLISECONDS = 10_000;
+
 export async function openWorkerDashboard(
 	{ config, self, worker, workers, readers, peers, scrape }: ApiContext,
 	freshness: AuthFreshness,
@@ -54,7 +57,8 @@ export async function openWorkerDashboard(
 		activity: workers.query('activity', activity),
 		addonRemedy: hasFixedAddon() ? null : addonRemedy(),
 	});
-	const fetchReport = (member: PolledMember) => peers.call(member, STATE, {}, STATE_MILLISECONDS);
+	const fetchReport = (member: PolledMember, { isSlow }: { readonly isSlow: boolean }) =>
+		peers.call(member, STATE, {}, isSlow ? SLOW_STATE_MILLISECONDS : STATE_MILLISECONDS);
 	const states = new ClusterStates({ worker, own, pace, fetchReport, memberId, writes });
 	const streams = eventStreams(states, worker, freshness);
 	const history = rttHistoryRoute({

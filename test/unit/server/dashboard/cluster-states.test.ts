@@ -65,3 +65,21 @@ test('dashboard: cluster states: the silence of a dead member counts from its la
 	const { alerts } = await new Promise<ClusterState>((resolve) => states.subscribe(resolve));
 	assert.match(alerts[0]?.cause ?? '', /^Writes continue: .* b has not responded for 30 s\.$/);
 });
+
+test('dashboard: cluster states: after a failed poll, only a member that is still connected gets the longer timeout', async (t) => {
+	const polls: string[] = [];
+	const states = new ClusterStates({
+		worker: { reader: { read: (reading: unknown) => (reading === list ? RECORDS : 'cluster') } } as unknown as ApiWorker,
+		own: { report: async () => stateOf('a', 'c') },
+		fetchReport: async ({ id }, { isSlow }) => {
+			polls.push(`${id} ${isSlow}`);
+			return null;
+		},
+		pace: async () => {},
+		memberId: 'a',
+		writes: false,
+	});
+	t.after(() => states.close());
+	await new Promise<void>((resolve) => states.subscribe(() => polls.length >= 4 && resolve()));
+	assert.deepEqual(polls.slice(0, 4), ['b false', 'c false', 'b true', 'c false']);
+});
