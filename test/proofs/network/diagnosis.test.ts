@@ -101,7 +101,11 @@ async function neverHealthyWhileFailing({ page, failures }: Scene, work: () => P
 		return last;
 	});
 	const failedBefore = (at: number, seconds: number): boolean => failures.some((failure) => Math.floor((at - failure) / 1_000) === seconds);
-	const wrong = healthyAt.filter((at) => Array.from({ length: FAILING_SECONDS_MAX }, (_, seconds) => failedBefore(at, seconds)).every(Boolean));
+	// Just after a repair, "Healthy" is right although the last failure was less than a second ago.
+	const beforeLastFailure = healthyAt.filter((at) => at < (failures.at(-1) ?? 0));
+	const wrong = beforeLastFailure.filter((at) =>
+		Array.from({ length: FAILING_SECONDS_MAX }, (_, seconds) => failedBefore(at, seconds)).every(Boolean),
+	);
 	assert.deepEqual(wrong, [], 'the page showed "Healthy" while requests failed');
 }
 
