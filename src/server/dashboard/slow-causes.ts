@@ -20,6 +20,8 @@ const CPU_WAITS_PER_LATENCY = 5;
 /** A high RTT is blamed on a member that is at least this busy, if the RTT exceeds this multiple of the kernel's. */
 const BUSY_SHARE = 0.5;
 const TIMES_KERNEL_RTT = 2;
+/** A member that waits this long for a CPU reads its sockets so late that delayed ACKs inflate the kernel's RTT too. */
+export const STARVED_MILLISECONDS = 10;
 
 interface FsyncSample {
 	/** From performance.now(). */
@@ -68,7 +70,8 @@ export class SlowCauses {
 			const row = members.find(({ id }) => id === member);
 			const isThrottled = row?.state?.isShortOfCpu === true && row.state.isCpuThrottled === true;
 			const isBusy = busyOf(member) >= BUSY_SHARE || row?.isStale === true || isThrottled;
-			return tcp?.rttMs != null && !tcp.isLossy && milliseconds > TIMES_KERNEL_RTT * tcp.rttMs && isBusy;
+			const isStarved = (row?.state?.cpuWaitMs ?? 0) >= STARVED_MILLISECONDS;
+			return isStarved || (tcp?.rttMs != null && !tcp.isLossy && milliseconds > TIMES_KERNEL_RTT * tcp.rttMs && isBusy);
 		};
 		const causes: SlowCause[] = [
 			...network

@@ -5,11 +5,10 @@
 import { showMs } from '../../../clients/status/format.ts';
 import { titleOf } from '../../../clients/status/member-title.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
+import { STARVED_MILLISECONDS } from '../../../server/dashboard/slow-causes.ts';
 import type { Finding } from '../finding.ts';
 import type { MemberFacts } from '../member/facts.ts';
 
-/** Higher than the alert's threshold, because the measurement is brief, and a short wait does not explain a timeout. */
-const STARVED_MILLISECONDS = 10;
 const CPU_SATURATED = 'cpuSaturated';
 const CONNECTION_FINDINGS: readonly string[] = ['peerUnreachable', 'oneWay'];
 
@@ -27,7 +26,8 @@ export function withStarvedMembers(findings: readonly Finding[], members: readon
 		if (CONNECTION_FINDINGS.includes(name)) {
 			return [{ ...finding, remedy: `first give ${where} more CPU. If the problem remains: ${remedy}` }];
 		}
-		return name === CPU_SATURATED ? [] : [finding];
+		// The RTT to a starved member says nothing about the network.
+		return name === CPU_SATURATED || name === 'slowNetwork' ? [] : [finding];
 	});
 	return [...starved, ...others];
 }

@@ -107,3 +107,9 @@ test('api: slow causes: the network is not blamed for a starved member, or for a
 	assert.equal(causeOf(link('b', 81), row(report('b'), true)), 'load');
 	assert.equal(causeOf(link('b', 1, 90), row(report('b'))), undefined);
 });
+
+test("api: slow causes: the network is not blamed for a starved member whose delayed ACKs raise the kernel's RTT", () => {
+	const leader = report('a', { role: 'leader', links: [{ ...link('b', 81), tcp: { ...TCP, rttMs: 45 } }, link('c', 1)] });
+	const causeAt = (cpuWaitMs: number) => new SlowCauses().find([row(leader), row({ ...report('b'), cpuWaitMs })])[0]?.cause;
+	assert.deepEqual([causeAt(12), causeAt(1)], ['load', 'network']);
+});
