@@ -1,4 +1,4 @@
-# Every option of quorate with its default. Generated from src/config/options/table.ts by npm run fix: do not edit.
+# Every option of quorate with its default. Edit a copy, because npm run fix generates this file.
 # Usage: quorate --config-file FILE. All other flags and environment variables are then ignored.
 
 # ---- Member ----

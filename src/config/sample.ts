@@ -6,7 +6,7 @@ const COLUMNS = 120;
 
 export function sampleText(): string {
 	const groups = GROUPS.map(groupText);
-	return `# Every option of quorate with its default. Generated from src/config/options/table.ts by npm run fix: do not edit.
+	return `# Every option of quorate with its default. Edit a copy, because npm run fix generates this file.
 # Usage: quorate --config-file FILE. All other flags and environment variables are then ignored.
 ${groups.join('')}`;
 }

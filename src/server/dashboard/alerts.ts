@@ -243,6 +243,7 @@ function unpatchedAddons(states: readonly MemberState[], nameOf: NameOf): readon
 }
 
 function floodAlert({ member, address, perSecond, allPerSecond, busy, pending }: Flood, nameOf: NameOf): Alert {
+	const isAlone = allPerSecond <= perSecond;
 	const share = `${perSecond} of ${Math.max(perSecond, allPerSecond)} requests per second`;
 	const effect =
 		busy >= 0.8 ? `${nameOf(member)} is busy ${Math.round(100 * busy)} % of the time` : `${pending} writes are pending on ${nameOf(member)}`;
@@ -251,8 +252,8 @@ function floodAlert({ member, address, perSecond, allPerSecond, busy, pending }:
 		severity: 'warning',
 		member,
 		what: `Client ${address} is flooding ${nameOf(member)}`,
-		cause: `It sends ${share}, and ${effect}, which delays other clients.`,
-		remedy: 'throttle or stop that client',
+		cause: `It sends ${share}, and ${effect}, which ${isAlone ? 'would delay' : 'delays'} other clients.`,
+		remedy: `throttle or stop that client${isAlone ? ', unless this load is expected' : ''}`,
 	};
 }
 

@@ -41,6 +41,8 @@ const GAIN_MIN = 1.6;
 const TARGET_BUSY = 0.5;
 /** A thread that is blocked for more than this part of its busy time is limited by the disk, not by its CPU. */
 const BLOCKED_SHARE_MAX = 0.5;
+/** A smaller part is noise, and would draw attention to the disk. */
+const BLOCKED_SHOWN_MIN = 0.1;
 /** A client that waits for each response leaves gaps. A thread without gaps has a queue, on which several threads could work at once. */
 const BUSY_WITH_QUEUE = 0.97;
 /** Passing messages between threads costs CPU time, so actors that move to their own threads need this much more of it. */
@@ -65,7 +67,9 @@ export function findBottleneck(inputs: BottleneckInputs): Bottleneck | null {
 	}
 	const threads = saturated.filter(({ role }) => role === first.role).map(({ thread }) => thread.name);
 	const usage = inputs.threads.map((thread) => asPartOfCapacity(thread, first.thread));
-	return { threads, role: first.role, cause: causeOf(first), ...adviceFor(first, { ...inputs, threads: usage }) };
+	const advice = adviceFor(first, { ...inputs, threads: usage });
+	const free = advice.settings.length === 0 ? '' : ` More threads can use ${inputs.freeCores.toFixed(1)} free cores.`;
+	return { threads, role: first.role, cause: causeOf(first) + free, ...advice };
 }
 
 /**
@@ -82,10 +86,9 @@ function asPartOfCapacity(thread: ThreadState, saturated: ThreadState): ThreadSt
 
 function causeOf({ thread, role }: Saturated): string {
 	const { name, busy, working, waitingForCpu } = thread;
+	const blocked = blockedShare(thread) < BLOCKED_SHOWN_MIN ? '' : `, ${percent(blockedShare(thread))} blocked (usually on the disk)`;
 	const parts =
-		working === null || waitingForCpu === null
-			? ''
-			: `: ${percent(working)} on a CPU, ${percent(waitingForCpu)} waiting for one, and ${percent(blockedShare(thread))} blocked, usually on the disk`;
+		working === null || waitingForCpu === null ? '' : `: ${percent(working)} on a CPU, ${percent(waitingForCpu)} waiting for one${blocked}`;
 	const actors = rolesOf(thread).length > 1 ? ` Its busiest actor is ${role}, with ${percent(demandOf(role, [thread]))}.` : '';
 	return `The thread ${name} is busy ${percent(busy)} of the time${parts}.${actors} Requests wait for it.`;
 }

@@ -67,14 +67,14 @@ been busy for 80% of the last five seconds, they report \`actorSaturated\`, with
 The API worker api/0 of m1 is saturated: set "api-workers: 2" in its configuration file, and restart it
 \`\`\`
 
-Replace the line with that key, or add the line at the end. Without a configuration file, use the flag, as in
-\`--api-workers 2\`. Restart one member at a time, and check again under the same load,
-because another actor may be next. A setting is advised only if it should raise the throughput by half, and the member
-has the free cores and the memory for it.
+Replace the line with that key, or with its older name \`api-lanes\` or \`watch-lanes\`. If there is none, add the line.
+Without a configuration file, use the flag, as in \`--api-workers 2\`. Restart one member at a time, and check again under
+the same load, because another actor may be next. A setting is advised only if it should raise the throughput by half,
+and the member has the free cores and the memory for it.
 
 | Bottleneck | Typical cause | Remedy |
 |---|---|---|
-| The only thread, with \`--placement single\` | Any load on a small machine | Set \`--placement own\`, on at least four cores. |
+| The only thread, with \`--placement single\` | Any load on a small machine | Set \`--placement own\` if cores are free. Otherwise add cores, or move clients to other members. |
 | All API workers | TLS, reads, lists, JSON, many connections | Raise \`--api-workers\`. |
 | One API worker | One busy connection, because a connection never moves to another worker | Open more connections in the client. |
 | \`watch\` | Many watchers or many events | Raise \`--watch-workers\`, up to the number of API workers, or use \`quorate grpc-proxy\`. |

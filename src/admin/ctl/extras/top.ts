@@ -38,8 +38,8 @@ async function print({ session, out }: Context, { isJson, count }: { readonly is
 	let view: TopView | null = null;
 	for await (const event of clusterEvents(session)) {
 		received = withEvent(received, event, performance.now());
-		// A busy member may omit its own state from the first few events. Do not count those events.
-		events += event.members.some(({ isSelf, state }) => isSelf && state !== null) ? 1 : 0;
+		// A busy member may omit its own state from the first few events, or repeat its last one, which has no changed metrics. A rate needs two reports.
+		events += event.members.some(({ isSelf, state }) => isSelf && state !== null && (printed > 0 || state.metrics.length > 0)) ? 1 : 0;
 		const figures = figuresOf(received);
 		const firstShown = FIRST_SHOWN + (printed === 0 && isLoadUndecided(event) ? UNDECIDED_EVENTS_MAX : 0);
 		if (figures === null || events < firstShown) {
