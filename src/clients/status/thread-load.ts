@@ -9,3 +9,8 @@ export function isLoadUndecided({ members }: ClusterEvent): boolean {
 export function busiestThread(load: LoadState | null | undefined): ThreadState | null {
 	return load?.threads.toSorted((a, b) => b.busy - a.busy)[0] ?? null;
 }
+
+/** `actor` is a label of the metrics, such as `api/0`. */
+export function roleOf(actor: string): string {
+	return actor.split('/')[0] ?? '';
+}

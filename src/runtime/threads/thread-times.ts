@@ -11,12 +11,6 @@ export interface ThreadTimes {
 	readonly cpuWaitMs: number | null;
 }
 
-export interface SchedulerStatistics {
-	readonly waitedMs: number;
-	/** How often the thread got a CPU. */
-	readonly timeSlices: number;
-}
-
 const NANOSECONDS_PER_MILLISECOND = 1_000_000;
 const MICROSECONDS_PER_MILLISECOND = 1_000;
 
@@ -26,12 +20,12 @@ export function readThreadTimes(): ThreadTimes {
 		elapsedMs: performance.now(),
 		activeMs: performance.eventLoopUtilization().active,
 		cpuMs: usage === undefined ? null : (usage.user + usage.system) / MICROSECONDS_PER_MILLISECOND,
-		cpuWaitMs: readSchedulerStatistics()?.waitedMs ?? null,
+		cpuWaitMs: readCpuWaitMs(),
 	};
 }
 
 /** Linux describes the file in Documentation/scheduler/sched-stats.rst. Returns null if the kernel keeps no statistics. */
-export function readSchedulerStatistics(text: string = readText('/proc/thread-self/schedstat')): SchedulerStatistics | null {
-	const [, waitedNanoseconds = 0, timeSlices = 0] = text.split(' ').map(Number);
-	return timeSlices > 0 ? { waitedMs: waitedNanoseconds / NANOSECONDS_PER_MILLISECOND, timeSlices } : null;
+function readCpuWaitMs(): number | null {
+	const [, waitedNanoseconds = 0, timeSlices = 0] = readText('/proc/thread-self/schedstat').split(' ').map(Number);
+	return timeSlices > 0 ? waitedNanoseconds / NANOSECONDS_PER_MILLISECOND : null;
 }

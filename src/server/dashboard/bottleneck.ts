@@ -5,6 +5,7 @@
  * The prediction assumes that each role's CPU time grows in proportion to the throughput, and that any thread could get as much CPU time as the
  * saturated one gets.
  */
+import { roleOf } from '../../clients/status/thread-load.ts';
 import type { Bottleneck, ThreadState } from '../../protocol/interfaces/dashboard-state.ts';
 
 /** How the member runs now. */
@@ -171,10 +172,6 @@ function busiestRole(thread: ThreadState): string {
 
 function rolesOf({ actors }: ThreadState): readonly string[] {
 	return [...new Set(actors.map(({ name }) => roleOf(name)))];
-}
-
-function roleOf(actor: string): string {
-	return actor.slice(0, actor.indexOf('/'));
 }
 
 function hasWorkers(role: string): boolean {

@@ -1,5 +1,6 @@
 /** Turns a member's report of its threads into what the diagram shows. */
 import type { ThreadState } from '../../../protocol/interfaces/dashboard-state.ts';
+import { roleOf } from '../../status/thread-load.ts';
 import type { Role } from './layout.ts';
 
 /** A part of a bar. `busy` is for time that cannot be divided into the other kinds. */
@@ -56,10 +57,6 @@ export function isShared({ actors }: ThreadState): boolean {
 /** Returns "thread A" and so on, because a shared thread's name is too long for the boxes of its actors. */
 export function letterOf(threads: readonly ThreadState[], thread: ThreadState): string {
 	return `thread ${'ABCDEF'[threads.filter(isShared).indexOf(thread)] ?? ''}`;
-}
-
-export function roleOf(actor: string): string {
-	return actor.split('/')[0] ?? '';
 }
 
 export function describeThread(thread: ThreadState): string {

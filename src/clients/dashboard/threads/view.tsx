@@ -5,11 +5,12 @@ import { showAge } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
 import { increases, type Scrape } from '../../status/metric-lines.ts';
 import { leaderOf } from '../../status/stream-state.ts';
+import { roleOf } from '../../status/thread-load.ts';
 import type { Live } from '../data/live.ts';
 import { addressOf, type RouteParams } from '../data/route.ts';
 import { Choice } from '../parts/choice.tsx';
 import { Diagram, Patterns } from './diagram.tsx';
-import { describeThread, isShared, letterOf, roleOf, SEGMENT_TITLES, type Segment, segmentsOf, showShare } from './loads.ts';
+import { describeThread, isShared, letterOf, SEGMENT_TITLES, type Segment, segmentsOf, showShare } from './loads.ts';
 import { ThreadTables } from './tables.tsx';
 
 interface ThreadsProps {
