@@ -1,11 +1,12 @@
 /** `npm run bench -- disk`: the Kubernetes mix on volumes with an IOPS limit. Writes the figures as JSON, and the latency over time as HTML. */
 
+import { htmlPage } from '../../src/admin/ctl/bench/html-page.ts';
+import { drawPlot, escapeText, evenTicks, logarithmicTicks } from '../../src/admin/ctl/bench/svg-plot.ts';
 import { integer, keysOf, list, parseOptions, SET_UP, someOf, type Values } from '../harness/options.ts';
 import { type Report, setUp } from '../harness/report.ts';
 import { grouped, type Measurement } from '../harness/results.ts';
 import { openSession } from '../harness/session.ts';
-import { STYLE, stepTable } from '../latency/html-report.ts';
-import { drawPlot, escapeText, evenTicks, logarithmicTicks } from '../latency/svg-plot.ts';
+import { stepTable } from '../latency/html-report.ts';
 import { CASES, type DiskCase } from './cases.ts';
 import { type DiskRun, Subject } from './subject.ts';
 
@@ -61,12 +62,7 @@ function htmlOf(samples: readonly Run[]): string {
 		const plots = grouped(timed, ({ run }) => `Run ${run}`).map(([title, each]) => plotOf(title, each));
 		return `<h2>${escapeText(step)}</h2><div class="plots">${plots.join('\n')}</div>${stepTable(runs, step)}`;
 	});
-	return `<!doctype html>
-<html lang="en"><head><meta charset="utf-8"><title>Throttled disks</title><style>${STYLE}</style></head>
-<body><h1>Throttled disks</h1>
-${sections.join('\n')}
-</body></html>
-`;
+	return htmlPage({ title: 'Throttled disks', body: `<h1>Throttled disks</h1>\n${sections.join('\n')}` });
 }
 
 function plotOf(title: string, runs: readonly Run[]): string {

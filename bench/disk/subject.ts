@@ -1,6 +1,7 @@
 /** One system under `bench -- disk`: a cluster with an aged store on throttled volumes, and the measurement of the Kubernetes mix on it. */
 import { readFileSync, statfsSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
+import type { Point } from '../../src/admin/ctl/bench/svg-plot.ts';
 import type { Command, TimedRequest } from '../../test/support/loads/driver.ts';
 import { usageOf } from '../../test/support/processes/usage.ts';
 import type { BenchMember } from '../harness/member.ts';
@@ -8,7 +9,6 @@ import type { Measured } from '../harness/results.ts';
 import { megabytesOf } from '../harness/sample.ts';
 import type { Session } from '../harness/session.ts';
 import type { DeviceCounts, DiskLimit, Volume } from '../harness/volume.ts';
-import type { Point } from '../latency/svg-plot.ts';
 
 export interface DiskRun extends Measured {
 	/** The longest request of each second, in milliseconds. */

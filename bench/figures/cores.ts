@@ -1,10 +1,11 @@
 /** Renders the recorded case `cores` as a section of the performance page, and as a chart of throughput against threads. Pure. */
+
+import { drawPlot, evenTicks, type PlotLine, type Point, standalone } from '../../src/admin/ctl/bench/svg-plot.ts';
 import { CASES } from '../conditions/cases.ts';
 import { MACHINE_LIMIT_PERCENT } from '../conditions/slow-cores.ts';
 import { keysOf } from '../harness/options.ts';
 import { ratiosOf, samplesOf, spread } from '../harness/results.ts';
 import { showNumber, sum } from '../harness/sample.ts';
-import { drawPlot, evenTicks, type PlotLine, type Point, standalone } from '../latency/svg-plot.ts';
 import { describeHost, medianOf, type RecordedCase, table } from './tables.ts';
 
 const { systems: SYSTEMS, steps: STEPS } = CASES.cores;

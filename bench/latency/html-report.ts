@@ -1,10 +1,11 @@
 /** Renders the leader-latency results as one self-contained HTML page with tables and plots, without scripts or external resources. Pure. */
 import { decodeFromCompressedBase64 } from 'hdr-histogram-js';
+import { htmlPage, htmlTable } from '../../src/admin/ctl/bench/html-page.ts';
+import { drawPlot, escapeText, evenTicks, logarithmicTicks, type PlotLine, type Point } from '../../src/admin/ctl/bench/svg-plot.ts';
 import type { Report } from '../harness/report.ts';
 import { grouped, type Measurement, notesOf, samplesOf, spread, tableOf, valuesOf } from '../harness/results.ts';
 import type { Figure } from '../harness/sample.ts';
 import { type LatencyRun, SLICE_MS } from './results.ts';
-import { drawPlot, escapeText, evenTicks, logarithmicTicks, type PlotLine, type Point } from './svg-plot.ts';
 
 /** The points of the percentile plot. Its x axis is logarithmic in the fraction of requests that are slower. */
 const PERCENTILES = [0, 50, 75, 90, 95, 97.5, 99, 99.5, 99.75, 99.9, 99.95, 99.99] as const;
@@ -13,14 +14,6 @@ const NAMED_PERCENTILES = [0, 90, 99, 99.9, 99.99] as const;
 const RATES_SHOWN = 3;
 const DASHES = [0, 1, 2] as const;
 const TIME_LINE = { from: -500, to: 3_000 };
-
-export const STYLE = `:root{color-scheme:light dark;--ink:#1b1f24;--paper:#fff;--grid:#d9dde2;--c0:#0b62d6;--c1:#c2410c;--c2:#15803d}
-@media(prefers-color-scheme:dark){:root{--ink:#e6e8ea;--paper:#14171a;--grid:#363c42;--c0:#6cb0ff;--c1:#ff9d5c;--c2:#5fd08a}}
-body{font:14px/1.45 system-ui,sans-serif;color:var(--ink);background:var(--paper);margin:0 auto;max-width:1180px;padding:1rem}
-table{border-collapse:collapse;display:block;overflow-x:auto}th,td{padding:.15rem .7rem .15rem 0;text-align:right;border-bottom:1px solid var(--grid);white-space:nowrap}
-th:first-child,td:first-child{text-align:left}.plots{display:flex;flex-wrap:wrap;gap:1rem}svg{width:560px;max-width:100%;height:auto}
-svg text{font-size:11px;fill:currentColor}svg .title{font-weight:600;font-size:12px}.grid{stroke:var(--grid)}.line{fill:none;stroke-width:1.8}
-.d1{stroke-dasharray:6 4}.d2{stroke-dasharray:2 3}.c0{stroke:var(--c0)}.c1{stroke:var(--c1)}.c2{stroke:var(--c2)}code{overflow-wrap:anywhere}`;
 
 /** A step is named "SECTION" or "SECTION: RATE OR KNEE". */
 export function htmlReport({ machine, options }: Report['head'], samples: readonly LatencyRun[]): string {
@@ -31,18 +24,14 @@ export function htmlReport({ machine, options }: Report['head'], samples: readon
 		const tables = stepsOf(group).map((step) => stepTable(group, step));
 		return `<h2>${escapeText(title)}</h2><div class="plots">${plots.join('\n')}</div>${tables.join('\n')}`;
 	});
-	return `<!doctype html>
-<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'"><title>Leader latency ${escapeText(machine.commit)}</title><style>${STYLE}</style></head>
-<body><h1>Leader latency</h1>
+	const body = `<h1>Leader latency</h1>
 <p>${escapeText(machine.date)}, commit ${escapeText(machine.commit)}${machine.isDirty ? ' with changes' : ''}, ${machine.cores} cores of ${escapeText(machine.cpu)}, ${machine.memoryGiB} GiB,
 Linux ${escapeText(machine.kernel)}, Node ${escapeText(machine.node)}, ${escapeText(machine.filesystem)}; load before: ${machine.loadBefore.toFixed(2)}.</p>
 <p>Requests are sent at a constant rate, without waiting for responses. Latency is measured from a request's scheduled send time. Figures are minimum / median / maximum over the
 runs. A knee is the highest rate at which 99 % of all scheduled requests succeeded within the limit.</p>
 <details><summary>Options</summary><code>${escapeText(JSON.stringify(options))}</code></details>
-${sections.join('\n')}
-</body></html>
-`;
+${sections.join('\n')}`;
+	return htmlPage({ title: `Leader latency ${machine.commit}`, body });
 }
 
 function stepsOf(samples: readonly LatencyRun[]): readonly string[] {
@@ -50,12 +39,7 @@ function stepsOf(samples: readonly LatencyRun[]): readonly string[] {
 }
 
 export function stepTable(samples: readonly Measurement[], step: string): string {
-	const rows = tableOf({ samples }, step).map((cells, i) => rowOf(cells, i === 0 ? 'th' : 'td'));
-	return `<table>${rows.join('\n')}</table><p>${notesOf({ samples }, step).map(escapeText).join('<br>')}</p>`;
-}
-
-function rowOf(cells: readonly string[], tag: 'td' | 'th'): string {
-	return `<tr>${cells.map((cell) => `<${tag}>${escapeText(cell)}</${tag}>`).join('')}</tr>`;
+	return `${htmlTable(tableOf({ samples }, step))}<p>${notesOf({ samples }, step).map(escapeText).join('<br>')}</p>`;
 }
 
 /** Merges all runs of a rate into one distribution. */

@@ -1,8 +1,8 @@
 /** Formats the results of the overview as a table and as a bar chart. Pure. */
 
+import { escapeText } from '../../src/admin/ctl/bench/svg-plot.ts';
 import { grouped, spread } from '../harness/results.ts';
 import { aligned, showNumber } from '../harness/sample.ts';
-import { escapeText } from '../latency/svg-plot.ts';
 
 /** One figure from one run. */
 export interface Sample {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { barOf, Progress } from '../../../bench/harness/progress.ts';
 import { notesOf, tableOf } from '../../../bench/harness/results.ts';
 import { htmlReport } from '../../../bench/latency/html-report.ts';
-import { drawPlot, evenTicks, logarithmicTicks } from '../../../bench/latency/svg-plot.ts';
+import { drawPlot, evenTicks, logarithmicTicks } from '../../../src/admin/ctl/bench/svg-plot.ts';
 import { failOver, HEAD, rateRun } from './latency-fixture.ts';
 
 const SAMPLES = [
