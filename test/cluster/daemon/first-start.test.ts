@@ -6,11 +6,14 @@ import { makeTempDirectory } from '../../support/cleanup.ts';
 import { makeAddresses, PLACEMENT_ENVIRONMENT, quorateCommand, startMember } from '../../support/members/member.ts';
 import { run } from '../../support/processes/run.ts';
 
-/** Runs a member on a terminal, types Ctrl-C once it is ready, and prints its output. */
+/** Runs a member on a terminal, types Ctrl-C once it is ready, and prints its output. Without NOFLSH, Ctrl-C would discard the unread output. */
 const ON_TERMINAL = `
-import contextlib, os, pty, sys
+import contextlib, os, pty, sys, termios
 pid, terminal = pty.fork()
 if pid == 0:
+    modes = termios.tcgetattr(0)
+    modes[3] |= termios.NOFLSH
+    termios.tcsetattr(0, termios.TCSANOW, modes)
     os.execv(sys.argv[1], sys.argv[1:])
 with contextlib.suppress(OSError):
     for line in open(terminal, closefd=False):
