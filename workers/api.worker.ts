@@ -149,6 +149,8 @@ function actorOptions({ config, self, workerId, facts: { generation } }: ActorCo
 		readRepeatTicks: ticks(READ_REPEAT_MILLISECONDS),
 		drainTicks: ticks(DRAIN_MILLISECONDS),
 		leaderlessTicks: ticks(LEADERLESS_ELECTIONS * config.electionTimeout),
+		// With a tuned timeout, a member gives up on its leader earlier. Calls and watches that require a leader must not fail earlier for that.
+		leaderlessGraceTicks: config.tuning === 'auto' ? ticks(config.electionTimeout) : 0,
 		watchWorkerId: workerId % config.watchLanes,
 		requestsMax: config.laneRequestsMax,
 		bytesMax: proposedBytesMax(config),

@@ -21,8 +21,13 @@ export function tickElection(replica: Replica): void {
 	if ((isEarly || state.silence >= state.timeoutTicks + replica.reluctanceTicks) && replica.isPromotable) {
 		backOffTimeout(replica);
 		campaign(replica);
-	} else if (replica.leader !== NO_MEMBER && state.silence >= state.timeoutTicks && !isVoter(replica.membership, replica.self)) {
+	} else if (
+		replica.leader !== NO_MEMBER &&
+		state.silence >= Math.max(state.timeoutTicks, replica.outageTicks) &&
+		!isVoter(replica.membership, replica.self)
+	) {
 		// A learner never campaigns. It must still forget a silent leader, or a read replica that is cut off would never end require-leader watches.
+		// A tuned timeout may be too short for it, because only the voters' links are measured.
 		followTerm(replica, replica.term);
 	}
 }

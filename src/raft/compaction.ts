@@ -28,7 +28,7 @@ export function onCheckpointed(replica: Replica, index: Index): void {
 			maybeEndCatchUp(replica, progress, { now: state.now, usual });
 			if (progress.catchUpBeganAt !== null) {
 				upTo = Math.min(upTo, neededAfter(progress));
-			} else if (progress.isActive(state.now, replica.timing.electionTicks)) {
+			} else if (progress.isActive(state.now, replica.outageTicks)) {
 				upTo = Math.min(upTo, Math.max(usual - SNAPSHOT_HOLD_ENTRIES_MAX, neededAfter(progress)));
 			}
 		}
@@ -49,12 +49,12 @@ function compactTo({ log, draft }: Replica, index: Index): void {
  * time it finished installing one. This ends once it has reached `usual`, the index up to which the log is compacted without lagging followers. It
  * also ends if the follower stays silent, or if the log has grown so much that another snapshot is cheaper.
  */
-function maybeEndCatchUp({ log, config, timing }: Replica, progress: Progress, at: { readonly now: number; readonly usual: number }): void {
+function maybeEndCatchUp({ log, config, outageTicks }: Replica, progress: Progress, at: { readonly now: number; readonly usual: number }): void {
 	if (progress.catchUpBeganAt === null) {
 		return;
 	}
 	const hasCaughtUp = progress.state.mode === 'replicate' && progress.match >= at.usual;
-	const isGone = !progress.isActive(at.now, SNAPSHOT_HOLD_SILENT_ELECTIONS_MAX * timing.electionTicks);
+	const isGone = !progress.isActive(at.now, SNAPSHOT_HOLD_SILENT_ELECTIONS_MAX * outageTicks);
 	const heldBytes = log.appendedBytes - progress.catchUpBeganAt;
 	if (hasCaughtUp || isGone || heldBytes > (config.snapshotHoldBytes ?? SNAPSHOT_HOLD_BYTES)) {
 		progress.catchUpBeganAt = null;
@@ -80,11 +80,11 @@ export function evictEntries(replica: Replica): void {
 
 /** Returns the last index that the WAL, the store and all active followers have, except those that will be served from disk anyway. */
 function settledTo(replica: Replica): Index {
-	const { log, state, timing } = replica;
+	const { log, state, outageTicks } = replica;
 	let index = Math.min(log.dispatched, log.persisted) as Index;
 	if (state.role === 'leader') {
 		for (const progress of state.progress.values()) {
-			if (progress.match < index && progress.state.mode !== 'snapshot' && progress.isActive(state.now, timing.electionTicks)) {
+			if (progress.match < index && progress.state.mode !== 'snapshot' && progress.isActive(state.now, outageTicks)) {
 				index = progress.match;
 			}
 		}

@@ -259,6 +259,7 @@ function dispatchHint(replica: Replica, input: Hint): void {
 		case 'link_down':
 			onLinkDown(replica, input.member);
 			onLeaderLinkDown(replica, input.member);
+			replica.tuning?.stalls.onLinkDown(input.member);
 			return;
 		case 'unreachable':
 			replica.takingWitnesses.delete(input.member);

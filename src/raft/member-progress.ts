@@ -18,11 +18,10 @@ export function progressOf(replica: Replica): readonly MemberProgress[] | null {
 	if (state.role !== 'leader') {
 		return null;
 	}
-	const { electionTicks } = replica.timing;
 	const others = [...state.progress].map(([slot, progress]) => ({
 		slot,
 		match: progress.match,
-		isActive: progress.isActive(state.now, electionTicks),
+		isActive: progress.isActive(state.now, replica.outageTicks),
 		priority: replica.priorityOf(slot),
 	}));
 	return [{ slot: self, match: log.last, isActive: true }, ...others];

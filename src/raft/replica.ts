@@ -92,7 +92,7 @@ export class Replica {
 		this.forwarding = new Forwarding({ boot: config.boot, messageBytesMax: config.appendBytesMax }, this.draft);
 		this.forwardedReads = new ForwardedReads({ boot: config.boot, readTicks: config.electionTicks }, this.draft);
 		this.applying = new ApplyWindow(config.applyInflightBytesMax);
-		this.tuning = config.tuning === undefined ? null : new TuningState();
+		this.tuning = config.tuning === undefined ? null : new TuningState(config.tuning, config.electionTicks);
 		this.timing = config;
 		this.term = hardState.term;
 		this.vote = hardState.vote;
@@ -147,9 +147,16 @@ export class Replica {
 		return isVoter(this.membership, this.self) && isCurrent && this.install === null && !this.isDiskStalled;
 	}
 
-	/** True if an fsync has been pending for an election timeout (the configured or the tuned one, whichever is longer). */
+	/**
+	 * A member or a disk that has not responded for this long counts as down. It is the configured election timeout, or the tuned one if that is
+	 * longer: a short tuned timeout should only replace a silent leader sooner, and not give up on anything else.
+	 */
+	get outageTicks(): number {
+		return Math.max(this.config.electionTicks, this.timing.electionTicks);
+	}
+
 	get isDiskStalled(): boolean {
-		return this.ledger.stalledTicks >= Math.max(this.config.electionTicks, this.timing.electionTicks);
+		return this.ledger.stalledTicks >= this.outageTicks;
 	}
 
 	priorityOf(member: Slot): number {

@@ -148,7 +148,7 @@ function probeAfterSnapshot(replica: Replica, member: Slot, progress: Progress, 
 
 /** Requests a snapshot for a member whose next entry is compacted. Skips inactive members, because snapshots are expensive. */
 function needSnapshot(replica: Replica, state: LeaderState, member: Slot, progress: Progress): void {
-	if (!progress.isActive(state.now, replica.timing.electionTicks) || !progress.maySendSnapshot(state.now)) {
+	if (!progress.isActive(state.now, replica.outageTicks) || !progress.maySendSnapshot(state.now)) {
 		return;
 	}
 	// The store will take the snapshot at this index or a later one.
@@ -185,7 +185,7 @@ export function onSnapshotSent(replica: Replica, member: Slot, index: Index, ok:
 	if (state.role !== 'leader' || progress === undefined || progress.state.mode !== 'snapshot') {
 		return;
 	}
-	progress.snapshotEnded(ok, state.now, replica.timing.electionTicks);
+	progress.snapshotEnded(ok, state.now, replica.outageTicks);
 	if (ok) {
 		progress.state.delivered = index;
 		return;

@@ -96,7 +96,8 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		const publication = options.publication === null ? null : new Publication(options.publication, options.readRepeatTicks, ports.logger);
 		this.#publication = publication;
 		this.#leaderLogger = publication === null ? null : new LeaderLogger(ports.logger);
-		this.#status = new MemberStatus({ leaderlessTicks: options.leaderlessTicks, publication, announceServing: ports.announceServing });
+		const { leaderlessTicks, leaderlessGraceTicks = 0 } = options;
+		this.#status = new MemberStatus({ leaderlessTicks, leaderlessGraceTicks, publication, announceServing: ports.announceServing });
 		this.#proposals = new PendingProposals(this.#admission, {
 			send: (proposal, term) => this.#send(proposal, term),
 			hasLeader: () => this.#status.hasLeader,

@@ -17,6 +17,8 @@ const WAITER_BYTES = 512;
 export interface MemberStatusOptions {
 	/** Three election timeouts. */
 	readonly leaderlessTicks: number;
+	/** The time after the loss of a leader that does not count toward `leaderlessTicks`. */
+	readonly leaderlessGraceTicks: number;
 	/** Null on workers that do not publish. */
 	readonly publication: Publication | null;
 	/** Called once. */
@@ -67,7 +69,7 @@ export class MemberStatus {
 		}
 		this.#view = { role, term, leader };
 		if (this.hasLeader) {
-			this.#ticksWithoutLeader = 0;
+			this.#ticksWithoutLeader = -this.#options.leaderlessGraceTicks;
 			this.#maybeServe();
 		}
 	}
@@ -122,7 +124,7 @@ export class MemberStatus {
 
 	tick(): void {
 		this.#ticksOfLeader = this.hasLeader ? this.#ticksOfLeader + 1 : 0;
-		this.#ticksWithoutLeader = this.hasLeader ? 0 : this.#ticksWithoutLeader + 1;
+		this.#ticksWithoutLeader = this.hasLeader ? -this.#options.leaderlessGraceTicks : this.#ticksWithoutLeader + 1;
 		if (!this.hasLeader && !this.isLeaderExpected) {
 			this.endWaits(CODES.no_leader.code);
 		}

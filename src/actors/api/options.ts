@@ -23,6 +23,8 @@ export interface ApiActorOptions extends AdmissionOptions {
 	readonly readRepeatTicks: number;
 	/** Calls that require a leader are canceled once there has been no leader for this long (three election timeouts). */
 	readonly leaderlessTicks: number;
+	/** See MemberStatusOptions. Default: 0. */
+	readonly leaderlessGraceTicks?: number;
 	/** The ID of the watch worker that serves this worker's watchers. */
 	readonly watchWorkerId: number;
 	/** If omitted, the disk is not monitored. */

@@ -419,7 +419,10 @@ export class RaftActor implements Actor<'raft'> {
 		this.#leader = leader;
 		this.#meter.recordLeader(leader);
 		this.#placement.planner.leaderChanged(leader, term);
-		const message = { kind: 'role_changed', role, term, leader, silence: this.#silence } as const;
+		// The other actors tick once per configured heartbeat interval. With automatic tuning, that is several of Raft's ticks.
+		const { tuning, heartbeatTicks } = this.#options.config;
+		const silence = tuning === undefined ? this.#silence : Math.round(this.#silence / heartbeatTicks);
+		const message = { kind: 'role_changed', role, term, leader, silence } as const;
 		this.#outbox.post('peer', message);
 		this.#outbox.post('store', message);
 		postToAll(this.#outbox, 'watch', message, this.#options.watchWorkers);

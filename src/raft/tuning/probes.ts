@@ -37,13 +37,15 @@ export function tickTuning(replica: Replica): void {
 	const { tuning, ledger } = replica;
 	if (tuning !== null) {
 		tuning.now++;
+		tuning.stalls.tick();
 		tuning.fsync.record(ledger.stalledTicks, tuning.now);
 	}
 }
 
 /** Records the number of ticks between two consecutive messages from the leader. */
-export function recordHeartbeatGap({ tuning }: Replica, ticks: number): void {
+export function recordHeartbeatGap({ tuning, leader }: Replica, ticks: number): void {
 	tuning?.silence.record(ticks, tuning.now);
+	tuning?.stalls.follow(leader);
 }
 
 /** Doubles the timeout after a failed campaign, since the links or disks may be too slow for the current one. */
@@ -72,6 +74,7 @@ export function tickTuner(replica: Replica, state: LeaderState): void {
 	}
 	const { tuner } = tuning.leadership;
 	tuner.recordOwnFsync(ledger.stalledTicks, state.now);
+	tuner.recordOwnGap(tuning.stalls.gapToAllow, state.now);
 	const { electionTicks } = replica.timing;
 	for (const [member, progress] of state.progress) {
 		tuner.recordSilence(member, progress.isActive(state.now, electionTicks) ? state.now - progress.lastContactAt : null, state.now);
@@ -107,7 +110,7 @@ export function onTimingRequest(replica: Replica, { from }: Envelope, stamp: num
 	replica.draft.send(from, replica.term, {
 		kind: 'timing_reply',
 		stamp,
-		silence: tuning === null ? 0 : tuning.silence.at(tuning.now),
+		silence: tuning === null ? 0 : Math.max(tuning.silence.at(tuning.now), tuning.stalls.gapToAllow),
 		fsync: tuning === null ? 0 : tuning.fsync.at(tuning.now),
 		electionTicks: tuning === null ? 0 : replica.timing.electionTicks,
 	});

@@ -7,43 +7,21 @@
  * The calculation uses the slowest voter rather than the average, because an election may need that voter.
  */
 import type { Slot } from '../../base/brand.ts';
-import { ELECTION_MARGIN, FSYNCS_PER_ELECTION, RTTS_PER_ELECTION } from '../../base/election-factors.ts';
+import { ELECTION_MARGIN, FSYNCS_PER_ELECTION, GAPS_PER_ELECTION, RTTS_PER_ELECTION } from '../../base/election-factors.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { TimingReply } from '../message.ts';
 import type { LeaderState } from '../role-state.ts';
+import { RecentPeak } from './recent-peak.ts';
+import { LeaderStalls, stallGapMax } from './stalls.ts';
 import { type TuningBounds, withinBounds } from './timing.ts';
 
-/** A sample is remembered for at least this long, and at most twice as long. */
-const SPAN_TICKS = 500;
-
-/** A sliding-window maximum in constant space. It keeps the peaks of the current and previous intervals of SPAN_TICKS. */
-export class RecentPeak {
-	#since = 0;
-	#current = 0;
-	#previous = 0;
-
-	record(value: number, now: number): void {
-		this.#rotate(now);
-		this.#current = Math.max(this.#current, value);
-	}
-
-	at(now: number): number {
-		this.#rotate(now);
-		return Math.max(this.#current, this.#previous);
-	}
-
-	#rotate(now: number): void {
-		if (now - this.#since >= SPAN_TICKS) {
-			this.#previous = now - this.#since >= 2 * SPAN_TICKS ? 0 : this.#current;
-			this.#current = 0;
-			this.#since = now;
-		}
-	}
-}
+/** The median of this many RTTs counts. They span two seconds, so the probes that one stall or one retransmission delays are a minority. */
+const RTT_SAMPLES = 21;
 
 class VoterTimes {
-	/** RTT in the leader's ticks. It is measured between the raft actors, so it includes queueing, stalls and GC pauses at both ends. */
+	/** The median RTT in the leader's ticks. It is measured between the raft actors, so it includes queueing at both ends. */
 	readonly rtt = new RecentPeak();
+	#rttSamples: readonly number[] = [];
 	/** The longest gap between messages seen by the leader or the voter, in ticks. Lost and delayed messages increase it. */
 	readonly gap = new RecentPeak();
 	/** The voter's longest fsync latency. */
@@ -56,6 +34,12 @@ class VoterTimes {
 	/** The election timeout in effect on the voter, or 0 if it does not use automatic tuning. */
 	electionTicks = 0;
 
+	recordRtt(ticks: number, now: number): void {
+		this.#rttSamples = [...this.#rttSamples, ticks].slice(-RTT_SAMPLES);
+		const sorted = [...this.#rttSamples].sort((a, b) => a - b);
+		this.rtt.record(sorted[Math.floor((sorted.length - 1) / 2)] ?? ticks, now);
+	}
+
 	/** True if the voter was recently down. Its samples are ignored during this time, because the outage and the restart distort them. */
 	isSettling(stamp: number): boolean {
 		return this.downAt !== null && stamp < this.downAt + SETTLE_TICKS;
@@ -64,7 +48,6 @@ class VoterTimes {
 
 export type TimingReport = Omit<TimingReply, 'kind'>;
 
-const GAPS_PER_ELECTION = 2;
 /** The timeout is lowered only if the new value is at most this fraction of the current one. */
 const LOWER_SHARE = 0.8;
 const CALM_TICKS_MIN = 1_000;
@@ -83,6 +66,7 @@ export class Tuner {
 	readonly #default: number;
 	readonly #voters = new Map<Slot, VoterTimes>();
 	readonly #ownFsync = new RecentPeak();
+	readonly #ownGap = new RecentPeak();
 	#calmSince = 0;
 	#calmTicks = CALM_TICKS_MIN;
 	/** The highest required timeout since the calm period began. */
@@ -96,8 +80,11 @@ export class Tuner {
 
 	onReport(from: Slot, report: TimingReport, now: number): void {
 		const times = this.#timesOf(from);
-		if (!times.isSettling(report.stamp)) {
-			times.rtt.record(Math.max(0, now - report.stamp) + 1, now);
+		if (times.isSettling(report.stamp)) {
+			// If retransmissions take longer than the timeout, a voter is always settling. Its gaps must still lengthen the timeout.
+			times.gap.record(Math.min(report.silence, stallGapMax(this.#default)), now);
+		} else {
+			times.recordRtt(Math.max(0, now - report.stamp) + 1, now);
 			times.gap.record(report.silence, now);
 			times.fsync.record(report.fsync, now);
 		}
@@ -118,6 +105,11 @@ export class Tuner {
 
 	recordOwnFsync(ticks: number, now: number): void {
 		this.#ownFsync.record(ticks, now);
+	}
+
+	/** Records a gap that this member saw before it became leader. */
+	recordOwnGap(ticks: number, now: number): void {
+		this.#ownGap.record(ticks, now);
 	}
 
 	/** Returns the shortest timeout that any voter may be using, including a pending proposal. It determines the heartbeat rate. */
@@ -159,7 +151,7 @@ export class Tuner {
 
 	/** Returns the shortest timeout that the recent measurements allow, ignoring the bounds. */
 	requiredTicks(voters: readonly Slot[], now: number): number {
-		let required = FSYNCS_PER_ELECTION * this.#ownFsync.at(now);
+		let required = Math.max(FSYNCS_PER_ELECTION * this.#ownFsync.at(now), GAPS_PER_ELECTION * this.#ownGap.at(now));
 		for (const voter of voters) {
 			const times = this.#voters.get(voter);
 			if (times !== undefined) {
@@ -215,7 +207,12 @@ export class TuningState {
 	replicated: number | null = null;
 	readonly silence = new RecentPeak();
 	readonly fsync = new RecentPeak();
+	readonly stalls: LeaderStalls;
 	/** The timeout that the leader wants to propose. Cleared when the raft actor picks it up. */
 	proposal: number | null = null;
 	leadership: { readonly state: LeaderState; readonly tuner: Tuner } | null = null;
+
+	constructor(bounds: TuningBounds, electionTicks: number) {
+		this.stalls = new LeaderStalls(bounds, electionTicks);
+	}
 }

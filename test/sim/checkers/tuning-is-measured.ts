@@ -1,6 +1,7 @@
 /**
  * Checks that a leader lowers the election timeout only as far as the last second's measurements allow: four RTTs, and twice each voter's reported
- * silence and fsync time (raft/tuning/probes.ts). RTTs are measured with the timestamps of the leader's own timing requests, so that a paused process does
+ * silence and fsync time (raft/tuning/probes.ts). The tuner ignores a few slow probes, so the RTT is the shortest of a voter's recent ones.
+ * RTTs are measured with the timestamps of the leader's own timing requests, so that a paused process does
  * not distort them.
  */
 import type { Slot } from '../../../src/base/brand.ts';
@@ -20,6 +21,8 @@ interface Leadership {
 	/** Timestamp of the leader's latest timing request. */
 	lastStamp: number;
 	readonly samples: Sample[];
+	/** The latest RTTs of each voter. */
+	readonly rtts: Map<Slot, readonly number[]>;
 }
 
 interface Sample {
@@ -35,6 +38,7 @@ const MILLISECONDS_MAX = 5_000;
 /** The leader may have discarded samples older than WINDOW_TICKS. Samples newer than WAITING_TICKS may still be in Raft's mailbox. */
 const WINDOW_TICKS = 100;
 const WAITING_TICKS = 20;
+const RTTS_KEPT = 21;
 
 export class TuningIsMeasured extends NoopObserver {
 	readonly #facts: MembershipFacts;
@@ -58,7 +62,7 @@ export class TuningIsMeasured extends NoopObserver {
 		}
 		const leadership = this.#leaderships.get(epoch);
 		if (leadership?.term !== term) {
-			this.#leaderships.set(epoch, { term, lastStamp: message.stamp, samples: [] });
+			this.#leaderships.set(epoch, { term, lastStamp: message.stamp, samples: [], rtts: new Map() });
 			return;
 		}
 		leadership.lastStamp = message.stamp;
@@ -73,10 +77,12 @@ export class TuningIsMeasured extends NoopObserver {
 			const envelope = leadership === undefined ? null : decodeEnvelope(message.bytes);
 			if (leadership !== undefined && envelope?.term === leadership.term && envelope.message.kind === 'timing_reply') {
 				const { stamp, silence, fsync } = envelope.message;
+				const rtts = [...(leadership.rtts.get(envelope.from) ?? []), leadership.lastStamp - stamp].slice(-RTTS_KEPT);
+				leadership.rtts.set(envelope.from, rtts);
 				leadership.samples.push({
 					from: envelope.from,
 					at: leadership.lastStamp,
-					needed: Math.max(4 * (leadership.lastStamp - stamp), 2 * silence, 2 * fsync),
+					needed: Math.max(4 * Math.min(...rtts), 2 * silence, 2 * fsync),
 				});
 			}
 		} else if (message.kind === 'tuned' && from.role === 'store') {

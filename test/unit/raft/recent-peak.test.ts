@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RecentPeak } from '../../../src/raft/tuning/tuner.ts';
+import { RecentPeak } from '../../../src/raft/tuning/recent-peak.ts';
 import fc from '../../support/fast-check.ts';
 
 const REMEMBERED_TICKS = 500;

@@ -14,8 +14,8 @@ const ELECTION_TICKS = 3;
 class Worker extends ApiHarness {
 	readonly codes: number[] = [];
 
-	constructor() {
-		super({ leaderlessTicks: 3 * ELECTION_TICKS, requestTicks: 100, drainTicks: 100 });
+	constructor(leaderlessGraceTicks = 0) {
+		super({ leaderlessGraceTicks, leaderlessTicks: 3 * ELECTION_TICKS, requestTicks: 100, drainTicks: 100 });
 		this.leader(OLD);
 		this.leader(NO_MEMBER, 2);
 	}
@@ -85,4 +85,17 @@ test('api: leader wait: a stopping member fails an admitted write after one elec
 	worker.actor.drain();
 	worker.ticks(ELECTION_TICKS + 1);
 	assert.deepEqual([worker.codes, worker.actor.isDrained()], [[CODES.stopped.code], true]);
+});
+
+test('api: leader wait: the grace period of a tuned timeout delays the failure of calls and of watches', () => {
+	const worker = new Worker(ELECTION_TICKS);
+	const ended = [];
+	worker.actor.onLeaderless(() => ended.push('watch'));
+	worker.call();
+	worker.ticks(2 * ELECTION_TICKS);
+	assert.deepEqual(worker.codes, []);
+	worker.ticks(2 * ELECTION_TICKS - 1);
+	assert.deepEqual([worker.codes, ended], [[CODES.no_leader.code], []]);
+	worker.ticks(1);
+	assert.deepEqual(ended, ['watch']);
 });

@@ -423,3 +423,19 @@ test('raft actor: a stalled store that one API worker reports is reported to eve
 		[0, 1].map((workerId) => ({ to: 'api', message: { kind: 'storage_stall', milliseconds: 3_000 }, workerId })),
 	);
 });
+
+test('raft actor: with automatic tuning, the silence of a leader is reported in the ticks of the other actors', () => {
+	const posted = [];
+	const config = { ...CONFIG, electionTicks: 100, heartbeatTicks: 10, tuning: { electionTicksMin: 15, electionTicksMax: 500 } };
+	const outbox = { post: (_to, message) => posted.push(message) };
+	const ports = { outbox, random: { below: () => 0 }, clock: STOPPED_CLOCK, logger: { log: () => {}, isEnabled: () => false } };
+	const actor = new RaftActor({ config, bootstrap: null, apiWorkers: 1, watchWorkers: 1 }, ports);
+	actor.receive(LOG_OPENED);
+	actor.receive({ ...STORE_OPENED, membership: membershipOf([1, 2, 3], 0) });
+	for (let tick = 0; tick < 100; tick++) {
+		actor.tick();
+	}
+	actor.endIteration();
+	const { role, silence } = posted.findLast(({ kind }) => kind === 'role_changed');
+	deepEqual([role, silence], ['pre_candidate', 10]);
+});

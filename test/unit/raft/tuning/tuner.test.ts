@@ -62,6 +62,30 @@ test('raft: tuner: a higher RTT raises the timeout immediately, to five RTTs', (
 	assert.equal(leader.propose(), 250);
 });
 
+test('raft: tuner: the probes that one stall of a voter delays do not count as its RTT', () => {
+	const leader = new Leader();
+	leader.run(500);
+	for (let rtt = 90; rtt > 0; rtt -= 10) {
+		leader.receive(A, rtt);
+	}
+	assert.equal(leader.propose(), null);
+});
+
+test('raft: tuner: a lasting rise of the RTT counts within two seconds', () => {
+	const leader = new Leader();
+	leader.run(500);
+	leader.run(200, { rtt: 49 });
+	assert.deepEqual(leader.proposals, [250]);
+});
+
+test('raft: tuner: the gaps of a voter that was just silent for a whole timeout still raise it', () => {
+	const leader = new Leader(15);
+	leader.now = 100;
+	leader.tuner.recordSilence(A, null, leader.now);
+	leader.receive(A, 0, { silence: 20 });
+	assert.equal(leader.propose(), 50);
+});
+
 test('raft: tuner: one step raises the timeout at most fourfold', () => {
 	const leader = new Leader(20);
 	leader.now = 400;
