@@ -9,6 +9,7 @@ import { DISK_CASES } from './disks.ts';
 import { type Report, rounded } from './evaluate.ts';
 import { FAILOVER_CASES } from './failover.ts';
 import { FLAKY_CASE } from './flaky-links.ts';
+import { NOISE_CASES } from './noise.ts';
 import { PLACEMENT_CASES } from './placement.ts';
 import { REPLICA_CASE } from './replica.ts';
 import { type Case, type Context, type Evaluate, SYSTEMS } from './trial.ts';
@@ -19,7 +20,7 @@ interface Result extends Report {
 }
 
 const STALL_SAMPLE_MS = 50;
-const CASES: readonly Case[] = [...FAILOVER_CASES, FLAKY_CASE, ...DISK_CASES, ...PLACEMENT_CASES, REPLICA_CASE];
+const CASES: readonly Case[] = [...FAILOVER_CASES, FLAKY_CASE, ...NOISE_CASES, ...DISK_CASES, ...PLACEMENT_CASES, REPLICA_CASE];
 
 const USAGE = `leadership [options]     etcd runs only in the cases that apply to it
 ${CASES.map(({ name, about, seconds }) => `      ${name.padEnd(19)}${about}${seconds === undefined ? '' : ` (${seconds} s)`}`).join('\n')}`;
@@ -30,6 +31,7 @@ const OPTIONS = {
 	together: toggle('run the systems of each case at the same time'),
 	kills: integer(50, 1, 'faults in kill, pause and cut; frozen-disk uses at most 3, and replica at most 5'),
 	duration: integer(null, 5, 'replaces the seconds shown above; in sites it is the time at each site, and in frozen-disk that of each freeze'),
+	rtt: integer(0, 0, 'milliseconds between the members in kill, pause and cut'),
 	flags: QUORATE_FLAGS,
 	seed: RANDOM_SEED,
 	out: text('NAME', null, 'bench/results/NAME.json'),

@@ -19,6 +19,7 @@ export interface Recording {
 	readonly operations: readonly Operation[];
 	readonly applied: readonly string[];
 	readonly watched: readonly (readonly string[])[];
+	readonly lostLeases: number;
 }
 
 /** A half-open time range. */

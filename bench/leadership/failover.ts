@@ -1,7 +1,7 @@
 /** The cases in which the leader is repeatedly killed, paused or cut off, while the clients use the followers. */
 
 import { median } from '../../test/support/median.ts';
-import { NO_DELAY } from '../../test/support/network/link-delay.ts';
+import { type Link, NO_DELAY } from '../../test/support/network/link-delay.ts';
 import type { Layout } from '../harness/cluster.ts';
 import type { BenchMember } from '../harness/member.ts';
 import { atLeast, atMost, audit, countOf, merged, pauses, type Recording, type Report, type Span } from './evaluate.ts';
@@ -21,6 +21,8 @@ const AFTER_SECONDS = 0.3;
 const ATTEMPTS_MAX = 5;
 /** etcd holds a lost proposal for 7 s and then fails it. A request that is still in flight after this time is one of those. */
 const ETCD_DRAIN_SECONDS = 0.3;
+/** A lost machine stays away for longer than any default election timeout. A leader that returns sooner has only stalled (noise.ts). */
+const LOST_SECONDS = 3;
 const CUT = { ...NO_DELAY, isCut: true };
 
 export const KILL: Fault = {
@@ -32,7 +34,7 @@ export const KILL: Fault = {
 const PAUSE: Fault = {
 	begin: (_, leader) => leader.pause(),
 	end: async (trial, leader) => {
-		await trial.drain();
+		await Promise.all([trial.drain(), hold(LOST_SECONDS)]);
 		leader.resume();
 	},
 };
@@ -55,15 +57,21 @@ function measureCuts(context: Context): Promise<Evaluate> {
 			isolated = cluster.members.indexOf(leader);
 		},
 		end: async (trial) => {
-			await trial.drain();
+			await Promise.all([trial.drain(), hold(LOST_SECONDS)]);
 			isolated = null;
 		},
 	};
-	return measure(context, fault, { link: (pair) => (isolated !== null && pair.includes(isolated) ? CUT : NO_DELAY) });
+	return measure(context, fault, { link: (pair) => (isolated !== null && pair.includes(isolated) ? CUT : linkOf(context)) });
+}
+
+function linkOf({ rtt }: Context): Link {
+	return { ...NO_DELAY, roundTrip: rtt };
 }
 
 function measure(context: Context, fault: Fault, layout: Layout): Promise<Evaluate> {
-	return withTrial(context, { ...layout, members: 3 }, async (trial) => {
+	return withTrial(context, { ...(context.rtt > 0 && { link: () => linkOf(context) }), ...layout, members: 3 }, async (trial) => {
+		await loadFollowers(trial, mixedLoad);
+		await trial.untilTuned(context);
 		const failovers: Failover[] = [];
 		for (let round = 0; round < context.kills; round++) {
 			context.showProgress(round / context.kills);

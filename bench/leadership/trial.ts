@@ -1,6 +1,7 @@
 /** A trial is one cluster under the recorded load of the stock Go client. This file also defines what a leadership case consists of. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
+import { fetchMetrics, figure } from '../../test/support/clients/metrics-text.ts';
 import { eventually } from '../../test/support/eventually.ts';
 import type { Driver, Route } from '../../test/support/loads/driver.ts';
 import type { BenchCluster, Layout } from '../harness/cluster.ts';
@@ -15,6 +16,8 @@ export interface Context {
 	readonly kills: number;
 	readonly seconds: number;
 	readonly seed: number;
+	/** The RTT between the members in the failover cases, in milliseconds. */
+	readonly rtt: number;
 	readonly dataRoot: string;
 	/** Additional flags for quorate. */
 	readonly flags: string;
@@ -38,9 +41,11 @@ export interface Load {
 	readonly kind: Route['kind'];
 	readonly members: readonly BenchMember[];
 	readonly rate: number;
+	readonly requiresLeader?: boolean;
 }
 
 const CLIENTS = 20;
+const TUNING_SECONDS = 45;
 /** Longer than the request timeout of both servers, so that a failure is the server's. */
 export const TIMEOUT_SECONDS = 20;
 
@@ -62,7 +67,7 @@ export class Trial {
 
 	/** Replaces the load. The requests in flight continue. */
 	async send(...loads: readonly Load[]): Promise<void> {
-		const routes = loads.map(({ kind, members, rate }) => ({ kind, rate, endpoints: members.map(({ endpoint }) => endpoint) }));
+		const routes = loads.map(({ members, ...load }) => ({ ...load, endpoints: members.map(({ endpoint }) => endpoint) }));
 		await this.#driver.run({ mode: 'route', routes, clients: CLIENTS, timeout: TIMEOUT_SECONDS });
 	}
 
@@ -73,6 +78,23 @@ export class Trial {
 
 	async watch({ endpoint }: BenchMember, watchers: number): Promise<void> {
 		await this.#driver.run({ mode: 'watch', endpoints: [endpoint], watchers });
+	}
+
+	async holdLease({ endpoint }: BenchMember): Promise<void> {
+		await this.#driver.run({ mode: 'hold-lease', endpoints: [endpoint] });
+	}
+
+	/** Returns the leader's election timeout in milliseconds, or NaN for etcd. */
+	async electionTimeout(): Promise<number> {
+		const { clientUrl, options } = await this.cluster.leader();
+		return options.system === 'etcd' ? Number.NaN : 1_000 * figure(await fetchMetrics(clientUrl), 'quorate_tuning_election_timeout_seconds');
+	}
+
+	/** With --tuning=auto, a new cluster starts with the default timeout, and lowers it in steps. */
+	async untilTuned({ system, flags }: Context): Promise<void> {
+		if (system !== 'etcd' && /--tuning[= ]auto/.test(flags)) {
+			await hold(TUNING_SECONDS);
+		}
 	}
 
 	async finish(): Promise<Recording> {

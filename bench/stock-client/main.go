@@ -172,6 +172,8 @@ func (d *driver) execute(c command) any {
 		d.recorder.drain(seconds(c.Seconds))
 	case "watch":
 		d.recorder.watch(c)
+	case "hold-lease":
+		d.recorder.holdLease(c)
 	case "history":
 		return d.recorder.finish(c)
 	default:

@@ -24,6 +24,8 @@ const (
 	recordKeys   = 256
 	recordLeases = 4
 	leaseSeconds = 60
+	// Shorter than the leases of common locks and elections.
+	heldLeaseSeconds = 5
 )
 
 // route is a Poisson stream of requests of one kind: put, get or renew.
@@ -31,6 +33,8 @@ type route struct {
 	Kind      string   `json:"kind"`
 	Endpoints []string `json:"endpoints"`
 	Rate      float64  `json:"rate"`
+	// If set, a member that has had no leader for some time fails the request, instead of holding it until the timeout.
+	RequiresLeader bool `json:"requiresLeader"`
 }
 
 // operation is one request. Its times are in milliseconds since the Unix epoch.
@@ -51,6 +55,8 @@ type recording struct {
 	Applied []string `json:"applied"`
 	// The values that each watcher received.
 	Watched [][]string `json:"watched"`
+	// The number of held leases that expired, or that their client gave up.
+	LostLeases int64 `json:"lostLeases"`
 }
 
 type recorder struct {
@@ -63,6 +69,7 @@ type recorder struct {
 	senders sync.WaitGroup
 	slots   chan struct{}
 	puts    atomic.Int64
+	lost    atomic.Int64
 	// One more than the key of the latest acknowledged put, or 0 if a get has taken it.
 	fresh        atomic.Int64
 	watchers     []chan []string
@@ -138,7 +145,7 @@ func (r *recorder) send(ctx context.Context, each route, pool []*clientv3.Client
 		r.inFlight[done] = true
 		r.mutex.Unlock()
 		go func() {
-			o := r.call(each.Kind, pool[i%len(pool)], choice, timeout)
+			o := r.call(each, pool[i%len(pool)], choice, timeout)
 			r.mutex.Lock()
 			defer r.mutex.Unlock()
 			r.operations = append(r.operations, o)
@@ -149,9 +156,13 @@ func (r *recorder) send(ctx context.Context, each route, pool []*clientv3.Client
 	}
 }
 
-func (r *recorder) call(kind string, client *clientv3.Client, choice int64, timeout time.Duration) operation {
+func (r *recorder) call(each route, client *clientv3.Client, choice int64, timeout time.Duration) operation {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
+	if each.RequiresLeader {
+		ctx = clientv3.WithRequireLeader(ctx)
+	}
+	kind := each.Kind
 	o := operation{Kind: kind, Endpoint: client.Endpoints()[0], Key: choice}
 	var err error
 	switch kind {
@@ -204,13 +215,28 @@ func (r *recorder) drain(limit time.Duration) {
 	}
 }
 
-// watch starts c.Watchers watchers of the whole history, each on its own connection.
+// watch starts c.Watchers watchers of the whole history, each on its own connection. Like those of Kubernetes, they
+// end if their member has no leader.
 func (r *recorder) watch(c command) {
 	for i := range c.Watchers {
 		client, values := r.client(c.Endpoints[0], i), make(chan []string, 1)
 		r.watchers = append(r.watchers, values)
-		go func() { values <- watchUntilEnd(r.watchContext, client) }()
+		go func() { values <- watchUntilEnd(clientv3.WithRequireLeader(r.watchContext), client) }()
 	}
+}
+
+// holdLease keeps a short lease alive on c.Endpoints[0], as the holder of a lock does.
+func (r *recorder) holdLease(c command) {
+	client := r.client(c.Endpoints[0], 0)
+	lease, err := client.Grant(r.watchContext, heldLeaseSeconds)
+	check(err)
+	renewals, err := client.KeepAlive(r.watchContext, lease.ID)
+	check(err)
+	go func() {
+		for range renewals {
+		}
+		r.lost.Add(1)
+	}()
 }
 
 // watchUntilEnd returns the values received so far if the watch fails or is canceled.
@@ -235,7 +261,8 @@ func (r *recorder) finish(c command) recording {
 	client := r.client(c.Endpoints[0], 0)
 	_, err := client.Put(r.watchContext, endKey, "")
 	check(err)
-	all := recording{Operations: r.operations, Applied: watchUntilEnd(r.watchContext, client), Watched: [][]string{}}
+	all := recording{Operations: r.operations, Watched: [][]string{}, LostLeases: r.lost.Load()}
+	all.Applied = watchUntilEnd(r.watchContext, client)
 	for _, values := range r.watchers {
 		all.Watched = append(all.Watched, <-values)
 	}

@@ -17,7 +17,7 @@ type KeyMode = 'fill' | 'put' | 'get' | 'get-serializable' | 'txn' | 'renew' | '
 type BulkMode = 'put-each' | 'grant-each' | 'renew-each' | 'revoke-each' | 'list';
 type WatchMode = 'fleet' | 'fleet-puts' | 'shared-stream';
 type MixMode = 'fill-mix' | 'mix' | 'pod-updates';
-type RecordMode = 'route' | 'drain' | 'watch' | 'history';
+type RecordMode = 'route' | 'drain' | 'hold-lease' | 'watch' | 'history';
 type CorpusMode = 'corpus' | 'sample' | 'fill-corpus' | 'fill-leases' | 'recover' | 'lease-updates' | 'secret-puts';
 
 /** The fields are explained in bench/stock-client/main.go. */
@@ -55,6 +55,7 @@ export interface Route {
 	readonly kind: 'put' | 'get' | 'renew';
 	readonly endpoints: readonly string[];
 	readonly rate: number;
+	readonly requiresLeader?: boolean;
 }
 
 /** In milliseconds. */
