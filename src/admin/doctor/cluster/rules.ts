@@ -5,6 +5,8 @@ import { showMs } from '../../../clients/status/format.ts';
 import { describeGroups, groupsOf } from '../../../clients/status/groups.ts';
 import { titleOf } from '../../../clients/status/member-title.ts';
 import { quantileMs, type Scrape, totalOf } from '../../../clients/status/metric-lines.ts';
+import { showDuration } from '../../../config/duration.ts';
+import { RAFT_OPTIONS } from '../../../config/options/raft.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { type Checked, checked, combined, type Finding, listOf, notChecked, PASSED, type Unchecked } from '../finding.ts';
 import { effectOfMismatch, UNREPORTED } from '../member/compared-options.ts';
@@ -25,6 +27,7 @@ const NO_SCRAPE: Scrape = { at: 0, samples: new Map() };
 const FSYNC_SAMPLES_MIN = 500;
 /** The disk counts as repaired if this many fsyncs were observed during the examination, and all were fast. */
 const REPAIRED_FSYNCS_MIN = 20;
+const DEFAULT_ELECTION_MS = RAFT_OPTIONS['election-timeout'].default;
 const CLOCKS_MILLISECONDS = 2_000;
 const LOOPBACK = /^(localhost|127\.|\[?::1\]?$)/;
 const NO_HOST = /^(0\.0\.0\.0|\[::\])$/;
@@ -61,8 +64,34 @@ export function unmeasuredThreads(members: readonly MemberRow[]): readonly Findi
 	];
 }
 
+/** A notice, because the default timeouts are no fault. Releases up to 0.8.0, which report no thread load, hold needless elections with `auto`. */
+export function slowFailover(members: readonly MemberRow[], facts: readonly MemberFacts[]): readonly Finding[] {
+	const canFailOver = members.filter(({ learner }) => !learner).length >= 3;
+	const isCurrent = members.every(({ state }) => state?.load !== undefined);
+	const hasDefaults =
+		facts.length === members.length &&
+		facts.every(({ options }) => options['tuning'] === 'off' && options['election-timeout'] === showDuration(DEFAULT_ELECTION_MS));
+	if (!canFailOver || !isCurrent || !hasDefaults) {
+		return [];
+	}
+	return [
+		{
+			name: 'slowFailover',
+			severity: 'warning',
+			where: '',
+			what: "If the leader's machine is lost, writes pause for one to two seconds",
+			why: 'With --tuning auto on all members, the election timeout follows the network, and is much shorter on a fast one.',
+			remedy: 'set --tuning auto on all members, and restart them one at a time',
+		},
+	];
+}
+
 /** Checks each member's fsync latency since startup. Skips members that already have a slowDisk alert, or that sent no status report. */
-export function judgeFsyncLatency({ members, alerts }: ClusterState, samples: ReadonlyMap<string, readonly Scrape[]>): Checked {
+export function judgeFsyncLatency(
+	{ members, alerts }: ClusterState,
+	samples: ReadonlyMap<string, readonly Scrape[]>,
+	facts: readonly MemberFacts[] = [],
+): Checked {
 	const results = members.map((member): Checked => {
 		const { id, state } = member;
 		const where = titleOf(member);
@@ -75,7 +104,10 @@ export function judgeFsyncLatency({ members, alerts }: ClusterState, samples: Re
 		if (milliseconds === null) {
 			return notChecked(where, 'its disk latency was not checked, because it has reported no fsync since it started');
 		}
-		const isFast = (latency: number | null): boolean => latency !== null && latency * FSYNCS_PER_ELECTION * ELECTION_MARGIN <= state.electionMs / 2;
+		// A short tuned timeout does not make a disk slow: the tuner lengthens it as the fsyncs require.
+		const isTuned = facts.some((each) => each.id === id && each.options['tuning'] === 'auto');
+		const electionMs = Math.max(state.electionMs, isTuned ? DEFAULT_ELECTION_MS : 0);
+		const isFast = (latency: number | null): boolean => latency !== null && latency * FSYNCS_PER_ELECTION * ELECTION_MARGIN <= electionMs / 2;
 		if (isFast(milliseconds)) {
 			return PASSED;
 		}

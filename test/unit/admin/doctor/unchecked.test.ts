@@ -11,6 +11,8 @@ interface Changes {
 	/** Merged into the status report and the facts of a1, which is the leader. */
 	readonly state?: object | null;
 	readonly facts?: object;
+	/** The options of all members. */
+	readonly options?: object;
 	readonly version?: string;
 	readonly protocol?: number;
 	readonly endpoints?: readonly string[];
@@ -36,7 +38,7 @@ function compared(equal: number): object {
 	return { ...LARGE, metrics: [...fsyncs(0.001), `quorate_store_comparison_members{result="equal"} ${equal}`] };
 }
 
-function pageOf(id: string, path: string, { facts = {}, protocol = 5 }: Changes): string {
+function pageOf(id: string, path: string, { facts = {}, options = { cors: 'none' }, protocol = 5 }: Changes): string {
 	if (path === '/metrics') {
 		const members = IDS.map((each) => `quorate_member_protocol_version{id="${each}",name="${each}"} ${protocol}`);
 		return protocol < 3 ? '' : [`quorate_cluster_protocol_version ${protocol}`, ...members].join('\n');
@@ -47,7 +49,7 @@ function pageOf(id: string, path: string, { facts = {}, protocol = 5 }: Changes)
 		name: id,
 		now: Date.now(),
 		flushes: true,
-		options: { cors: 'none' },
+		options,
 		machine: MACHINE,
 		certificates: [],
 		security: SECURITY,
@@ -181,4 +183,22 @@ test('upgrade: cluster: a build that reports an earlier release is described by 
 	const described = async (protocol: number) => (await checkClusterUpgrade(portsOf({ version: '0.2.0', protocol }))).plan?.[0] ?? '';
 	assert.match(await described(5), /^versions: a1 0\.2\.0 \(protocol 5: a prerelease build of 0\.4\.0\), /);
 	assert.match(await described(3), /^versions: a1 0\.2\.0 \(protocol 3\), /);
+});
+
+for (const [what, changes, expected] of [
+	['the default timeouts', { options: { tuning: 'off', 'election-timeout': '1s' } }, true],
+	['--tuning=auto', { options: { tuning: 'auto', 'election-timeout': '1s' } }, false],
+	["the operator's own timeout", { options: { tuning: 'off', 'election-timeout': '5s' } }, false],
+	['a member of 0.8.0', { options: { tuning: 'off', 'election-timeout': '1s' }, state: { load: undefined } }, false],
+]) {
+	test(`doctor: cluster: with ${what}, --tuning auto is ${expected ? '' : 'not '}suggested, and the exit code is 0`, async () => {
+		const diagnosis = await examineCluster(portsOf(changes));
+		assert.deepEqual([(diagnosis.notices ?? []).some(({ name }) => name === 'slowFailover'), exitCodeOf(diagnosis)], [expected, 0]);
+	});
+}
+
+test('doctor: cluster: a disk is too slow for a short election timeout only if that timeout is fixed', async () => {
+	const state = { electionMs: 150, metrics: fsyncs(0.128) };
+	const findingsWith = async (tuning) => (await examineCluster(portsOf({ state, options: { tuning } }))).findings.map(({ name }) => name);
+	assert.deepEqual([await findingsWith('off'), await findingsWith('auto')], [['slowDisk'], []]);
 });
