@@ -9,6 +9,8 @@ import type { Server } from './site/server.ts';
 export interface Shape {
 	readonly members: number;
 	readonly placement: string;
+	/** If false, the members run without the manual's `--tuning auto`. */
+	readonly isTuned: boolean;
 	/** Mutual TLS on both ports, and authentication. */
 	readonly isSecure: boolean;
 	readonly hasWalDisk: boolean;
@@ -73,6 +75,7 @@ export function drawPlan(seed: number): { readonly shape: Shape; readonly steps:
 	const shape: Omit<Shape, 'links'> = {
 		members: Math.max(dice.pick([1, 1, 3, 3, 3, 3, 5]), ...procedures.map(({ membersMin = 1 }) => membersMin)),
 		placement: dice.pick(['single', 'own']),
+		isTuned: (process.env['DRILL_TUNING'] ?? (seed % 4 < 2 ? 'auto' : 'off')) === 'auto',
 		isSecure: dice.oneIn(3),
 		hasWalDisk: dice.oneIn(3),
 		hasBackups: dice.oneIn(4),

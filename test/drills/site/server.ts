@@ -7,6 +7,8 @@ import { TESTED } from './sandbox.ts';
 import { Service } from './service.ts';
 import type { Site } from './site.ts';
 
+const TUNING = ' --tuning auto';
+
 export class Server {
 	readonly machine: Machine;
 	readonly service: Service;
@@ -49,7 +51,7 @@ export class Server {
 		const [printed] = commandsOf(page('cluster.md').block(isSecure ? '--peer-cert-file' : '--name m1'));
 		const founder = this.adapt(printed).replace(/--initial-cluster \S+/, this.clusterFlags);
 		if (this.program === 'etcd') {
-			return founder.replace('quorate', 'etcd');
+			return founder.replace('quorate', 'etcd').replace(TUNING, '');
 		}
 		const [backups] = /--backup-target.*/.exec(page('backups.md').block('--backup-log-interval'));
 		return [
@@ -64,6 +66,7 @@ export class Server {
 	/** Fills this member's name, addresses and paths, and the current member list, into a command that is printed for m1. */
 	adapt(printed: string): string {
 		return printed
+			.replace(TUNING, this.#site.shape.isTuned ? TUNING : '')
 			.replaceAll(/https?:\/\/10\.0\.0\.1:/g, `${this.#site.scheme}://${this.machine.network.address}:`)
 			.replace(/--initial-cluster \S+/, this.#site.clusterFlag)
 			.replace(/(?<=--initial-advertise-peer-urls )\S+/, (own) => this.foreignPeerUrl ?? own)

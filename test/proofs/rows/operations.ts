@@ -68,6 +68,13 @@ export const OPERATIONS: ProveGroup = {
 			environment: { CALM_SECONDS: '600' },
 			release: { minutes: 1, isOptional: true, environment: { CALM_SECONDS: '30' } },
 		},
+		'tuning-rollout': {
+			shows: 'a rolling change to --tuning=auto, and back from its shortest timeout, fails no write, read or lease renewal',
+			files: ['test/cluster/consensus/tuning-rollout.test.ts'],
+			environment: {},
+			inBothPlacements: true,
+			release: { minutes: 1.5, isOptional: true, placement: 'own' },
+		},
 		'threaded-starts': {
 			shows: '200 starts with one thread per actor and four API workers, each followed immediately by large puts, gets and watches: no crash',
 			files: ['test/cluster/daemon/threaded-starts.test.ts'],
