@@ -38,7 +38,8 @@ cluster is started, and recommends a --tuning profile. Each endpoint can be a me
 this command running with --listen.
 
 If an endpoint is the client URL of a running member, also shows the RTTs between all members and the
-predicted write latency with each member as leader, and recommends a leader.
+predicted write latency with each member as leader, and recommends a leader. To measure the requests of
+a running cluster, use quorate bench.
 
 Exit codes: 0 success, 1 a measurement failed, 2 bad arguments.`,
 	flags: [
@@ -95,7 +96,8 @@ export async function runCheck(args: readonly string[], write: (text: string) =>
 	if (flags.isOn('json')) {
 		write(`${JSON.stringify({ ...verdictJson(links, fsync, between), cluster })}\n`);
 	} else {
-		write(`${describeVerdict(links, fsync, between)}\n${placementLines(cluster).join('\n')}\n`);
+		const hint = 'To measure the requests of a running cluster, use quorate bench.';
+		write(`${describeVerdict(links, fsync, between)}${hint}\n\n${placementLines(cluster).join('\n')}\n`);
 	}
 	process.exitCode = [...links, fsync].some(({ trouble }) => trouble !== null) ? 1 : 0;
 }

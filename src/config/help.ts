@@ -54,6 +54,7 @@ export function helpText(program: ServerName = 'quorate', { isComplete = true } 
        quorate backup COMMAND           (manage scheduled backups: see quorate backup --help)
        quorate du [PREFIX]              (space used per key prefix: see quorate du --help)
        quorate top                      (a live view of the cluster: see quorate top --help)
+       quorate bench [flags]            (measure a running cluster: see quorate bench --help)
        quorate tenant COMMAND           (manage per-prefix limits: see quorate tenant --help)
        quorate mirror DESTINATION       (replicate to another cluster: see quorate mirror --help)
        quorate trial --source URL       (try it on a copy of your etcd: see quorate trial --help)

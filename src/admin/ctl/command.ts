@@ -34,6 +34,8 @@ export interface Command {
 	readonly examples?: string;
 	/** Set on top-level commands only. */
 	readonly group?: Group;
+	/** Set if an abbreviation of the name would make an abbreviation of an older command ambiguous. */
+	readonly needsFullName?: boolean;
 	readonly flags?: readonly Flag[];
 	/** Flags that subcommands inherit, like cobra's persistent flags. */
 	readonly sharedFlags?: readonly Flag[];

@@ -1,6 +1,7 @@
 /** The command tree of `quorate ctl`. Each command's implementation is loaded only when it runs. */
 import { ACCESS_COMMANDS } from './access/commands.ts';
 import { BACKUP_COMMANDS } from './backup/commands.ts';
+import { BENCH_COMMANDS } from './bench/commands.ts';
 import type { Command } from './command.ts';
 import { CONCURRENCY_COMMANDS } from './concurrency/commands.ts';
 import { DOCTOR_COMMANDS } from './doctor/commands.ts';
@@ -24,6 +25,7 @@ export const ROOT: Command = {
 		...UTILITY_COMMANDS,
 		...EXTRA_COMMANDS,
 		...DOCTOR_COMMANDS,
+		...BENCH_COMMANDS,
 		...BACKUP_COMMANDS,
 		...TENANT_COMMANDS,
 		...MIGRATE_COMMANDS,

@@ -84,7 +84,7 @@ export function findSubcommand(commands: readonly Command[], arg: string): Comma
 	if (exact !== undefined || arg === '') {
 		return exact ?? null;
 	}
-	const matches = commands.filter(({ name }) => name.startsWith(arg));
+	const matches = commands.filter(({ name, needsFullName }) => name.startsWith(arg) && needsFullName !== true);
 	const known = matches.filter(({ group }) => group !== 'quorate');
 	const candidates = known.length > 0 ? known : matches;
 	return candidates.length === 1 ? (candidates[0] ?? null) : null;

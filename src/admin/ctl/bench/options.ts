@@ -1,0 +1,90 @@
+/** Reads and checks the options of `bench`, including its files, before the first request is sent. */
+import { randomBytes } from 'node:crypto';
+import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { MILLISECONDS_PER_HOUR, MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { type Context, EXIT, Failure, noArguments } from '../command.ts';
+import { showDuration } from '../duration.ts';
+import { numberBetween, wantsJson } from '../extras/arguments.ts';
+import type { FlagValues } from '../flag-values.ts';
+import { parseResult, type Result } from './result.ts';
+
+export interface Options {
+	readonly rate: number;
+	readonly milliseconds: number;
+	/** Null for a run at one rate. */
+	readonly limitMilliseconds: number | null;
+	readonly valueBytes: number;
+	/** Ends with a random name, so that no existing key and no other run can be below it. */
+	readonly prefix: string;
+	/** The path of the two files, without the extension. */
+	readonly output: string;
+	readonly earlier: Result | null;
+	readonly isJson: boolean;
+}
+
+export const RATE_MAX = 10_000;
+/** A value begins with the number of its put. */
+export const SEQUENCE_BYTES = 4;
+const VALUE_BYTES_MAX = 2 ** 20;
+const STEP_MILLISECONDS = 10_000;
+/** Caps --command-timeout for the measured requests, so that the lease cannot expire while a step waits for its last responses. */
+export const TIMEOUT_MILLISECONDS_MAX = 10_000;
+const RUN_ID_BYTES = 12;
+const EARLIER_BYTES_MAX = 64 * 2 ** 20;
+
+export function readOptions(context: Context): Options {
+	const { flags, args } = context;
+	noArguments(context, `${args.join(' ')}: bench takes no arguments; pass the cluster's URL with --endpoints`);
+	const id = randomBytes(RUN_ID_BYTES).toString('hex');
+	const hasSteps = flags.isGiven('step-until');
+	const duration = durationBetween(flags, 'duration', [MILLISECONDS_PER_SECOND, MILLISECONDS_PER_HOUR]);
+	return {
+		rate: numberBetween(flags, 'rate', 1, RATE_MAX),
+		milliseconds: hasSteps && !flags.isGiven('duration') ? STEP_MILLISECONDS : duration,
+		limitMilliseconds: hasSteps ? durationBetween(flags, 'step-until', [1, TIMEOUT_MILLISECONDS_MAX]) : null,
+		valueBytes: numberBetween(flags, 'value-size', SEQUENCE_BYTES, VALUE_BYTES_MAX),
+		prefix: `${flags.text('prefix')}quorate-bench-${id}/`,
+		earlier: flags.isGiven('compare') ? readEarlier(flags.text('compare')) : null,
+		output: outputOf(flags, id),
+		isJson: wantsJson(flags),
+	};
+}
+
+function durationBetween(flags: FlagValues, name: string, [min, max]: readonly [number, number]): number {
+	const value = flags.milliseconds(name);
+	if (value < min || value > max) {
+		const shown = `${value < 0 ? '-' : ''}${showDuration(Math.abs(value))}`;
+		throw new Failure(EXIT.badArguments, `--${name}=${shown}: must be from ${showDuration(min)} to ${showDuration(max)}`);
+	}
+	return value;
+}
+
+function readEarlier(path: string): Result {
+	try {
+		const result = statSync(path).size > EARLIER_BYTES_MAX ? null : parseResult(readFileSync(path, 'utf8'));
+		if (result === null) {
+			throw new Error('must be a complete JSON file that quorate bench wrote');
+		}
+		return result;
+	} catch (error) {
+		throw new Failure(EXIT.badArguments, `--compare=${path}: ${reasonOf(error)}`);
+	}
+}
+
+function outputOf(flags: FlagValues, id: string): string {
+	const given = flags.text('output');
+	const name = `quorate-bench-${new Date().toISOString().slice(0, 19).replaceAll(':', '')}-${id.slice(0, 4)}`;
+	const isFolder = given === '' || given.endsWith('/') || (existsSync(given) && statSync(given).isDirectory());
+	const output = isFolder ? resolve(given, name) : resolve(given.replace(/\.(json|html)$/, ''));
+	if (resolve(flags.text('compare')) === `${output}.json`) {
+		throw new Failure(EXIT.badArguments, `--output=${given}: must differ from --compare, whose file it would overwrite`);
+	}
+	try {
+		accessSync(`${dirname(output)}/`, constants.W_OK);
+	} catch (error) {
+		throw new Failure(EXIT.badArguments, `--output=${given || '.'}: must be in a writable directory: ${reasonOf(error)}`);
+	}
+	return output;
+}

@@ -1,0 +1,114 @@
+/**
+ * Compares the figures of `quorate bench` with independent ones: those of etcd's Go client, which sends the same requests at the same rate during the
+ * same time, and the delays that the test injects. It needs a quiet machine. With QUORATE_TEST_SERVER=etcd, it measures etcd.
+ */
+// Needs: root
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import type { RequestName } from '../../../src/admin/ctl/bench/result.ts';
+import { resultOf, rowAt, runBench, startBench } from '../../support/clients/quorate-bench.ts';
+import { delay } from '../../support/eventually.ts';
+import { Driver, type DriverResult } from '../../support/loads/driver.ts';
+import type { Cluster } from '../../support/members/cluster.ts';
+import type { MemberAddresses } from '../../support/members/member.ts';
+import { withShapedCluster } from '../../support/network/shaped-cluster.ts';
+import { DiskFaults } from '../../support/storage/disk-faults.ts';
+
+/** The cluster and all clients share the cores of one machine. */
+const RATE = 10;
+const SECONDS = 40;
+const PAUSE_RATE = 50;
+const KEYS = { prefix: '/go/', keys: 1, valueBytes: 256 };
+const PAUSE_MS = 500;
+const FSYNC_MS = 30;
+/** The pause must not cause an election. */
+const FLAGS = { 'election-timeout': '1000' };
+const GO_FIGURES = {
+	put: ({ write, event }: DriverResult) => ({ put: write.p50, watch: event.p50 }),
+	get: ({ get }: DriverResult) => ({ get: get.p50 }),
+	'get-serializable': ({ get }: DriverResult) => ({ serializableGet: get.p50 }),
+	renew: ({ get }: DriverResult) => ({ renew: get.p50 }),
+};
+const GO_MODES = Object.keys(GO_FIGURES) as (keyof typeof GO_FIGURES)[];
+
+/** Returns the medians that differ by more than 10 % and by more than 0.3 ms. */
+async function disagreements(t: TestContext, cluster: Cluster): Promise<readonly string[]> {
+	const [leader, follower] = [await cluster.leader(), await cluster.follower()];
+	const loads = [leader, follower]
+		.flatMap((member) => GO_MODES.map((mode) => ({ member, mode })))
+		.map((load, i) => ({ ...load, driver: new Driver(100 * i, null) }));
+	try {
+		for (const [i, { member, driver }] of loads.entries()) {
+			await driver.run({ mode: 'connect', endpoints: [member.clientUrl], connections: 1 });
+			await driver.run({ mode: 'fill', ...KEYS, prefix: `/go${i}/` });
+		}
+		const bench = startBench(leader.clientUrl, [`--rate=${RATE}`, `--duration=${SECONDS}s`]);
+		await bench.measuring();
+		const results = await Promise.all(
+			loads.map(({ mode, driver }, i) =>
+				driver.run({ mode, ...KEYS, prefix: `/go${i}/`, rate: RATE, seconds: SECONDS, watchers: mode === 'put' ? 1 : 0 }),
+			),
+		);
+		const result = resultOf(await bench.ended);
+		return loads.flatMap(({ member, mode }, i) =>
+			Object.entries(GO_FIGURES[mode](results[i])).flatMap(([request, go]) => {
+				const own = rowAt(result, member.name, request as RequestName).p50 ?? Number.NaN;
+				const line = `${request} at ${member === leader ? 'the leader' : 'a follower'}: ${own.toFixed(2)} ms, Go ${go.toFixed(2)} ms`;
+				t.diagnostic(line);
+				return Math.abs(own - go) <= Math.max(0.1 * go, 0.3) ? [] : [line];
+			}),
+		);
+	} finally {
+		for (const { driver } of loads) {
+			driver.close();
+		}
+	}
+}
+
+for (const roundTrip of [2, 20]) {
+	test(`bench: accuracy: at ${roundTrip} ms RTT, the medians agree with those of etcd's Go client`, (t) =>
+		withShapedCluster(3, { flags: FLAGS }, async (cluster, network) => {
+			await network.shape({ roundTrip });
+			assert.deepEqual(await disagreements(t, cluster), []);
+		}));
+}
+
+test('bench: accuracy: a pause of the leader appears in the maximum at every member', (t) =>
+	withShapedCluster(3, { flags: FLAGS }, async (cluster, network) => {
+		await network.shape({ roundTrip: 2 });
+		const leader = await cluster.leader();
+		const bench = startBench(leader.clientUrl, [`--rate=${PAUSE_RATE}`, '--duration=5s']);
+		await bench.measuring();
+		leader.pause();
+		await delay(PAUSE_MS);
+		leader.resume();
+		const result = resultOf(await bench.ended);
+		const maxima = cluster.members.map(({ name }) => rowAt(result, name, 'put').max ?? Number.NaN);
+		t.diagnostic(`slowest puts: ${maxima.join(', ')} ms`);
+		// Two puts at a member are at most two periods apart.
+		assert.ok(Math.min(...maxima) >= PAUSE_MS - 2_000 / PAUSE_RATE, `${maxima}`);
+	}));
+
+test('bench: accuracy: the shares of the network and the disk match an injected RTT and fsync delay', async (t) => {
+	const disks: DiskFaults[] = [];
+	const customize = async (addresses: MemberAddresses) => {
+		disks.push(new DiskFaults(addresses.dataDir));
+		return { addresses, options: { flags: FLAGS, env: disks[disks.length - 1].environment } };
+	};
+	await withShapedCluster(3, { customize }, async (cluster, network) => {
+		const measure = async () => {
+			const { breakdown, notes } = resultOf(await runBench(cluster.members[0].clientUrl, ['--rate=4', '--duration=10s']));
+			t.diagnostic(notes.join(' '));
+			return { network: breakdown?.network ?? Number.NaN, disk: breakdown?.disk ?? Number.NaN, notes: notes.join(' ') };
+		};
+		await network.shape({ roundTrip: 20 });
+		const far = await measure();
+		for (const disk of disks) {
+			disk.begin({ kind: 'delay', calls: ['flush'], argument: FSYNC_MS });
+		}
+		const slow = await measure();
+		assert.ok([far, slow].every((each) => Math.abs(each.network - 20) <= 2) && Math.abs(slow.disk - far.disk - FSYNC_MS) <= 0.1 * FSYNC_MS);
+		assert.match(far.notes, /largest part is the network/);
+		assert.match(slow.notes, /largest part is the disk/);
+	});
+});

@@ -1,0 +1,140 @@
+/** The parts of `quorate bench` that need no cluster: statistics, the quota rule, the breakdown, options, and the output. */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { test } from 'node:test';
+import { chartPage } from '../../../../src/admin/ctl/bench/chart.ts';
+import { breakdownOf } from '../../../../src/admin/ctl/bench/diagnosis.ts';
+import { quotaObstacle } from '../../../../src/admin/ctl/bench/footprint.ts';
+import type { MemberState } from '../../../../src/admin/ctl/bench/members.ts';
+import { reportLines } from '../../../../src/admin/ctl/bench/report.ts';
+import { parseResult, RESULT_FORMAT, type RequestName, type Result, type Row, type Step } from '../../../../src/admin/ctl/bench/result.ts';
+import { Series } from '../../../../src/admin/ctl/bench/series.ts';
+import { ROOT } from '../../../../src/admin/ctl/commands.ts';
+import { runCtl } from '../../../../src/admin/ctl/main.ts';
+import { findSubcommand } from '../../../../src/admin/ctl/parse.ts';
+import { GRPC, RpcError } from '../../../../src/clients/library/rpc-error.ts';
+import { readSamples } from '../../../../src/clients/status/metric-lines.ts';
+import { makeTempDirectory } from '../../../support/cleanup.ts';
+
+const MIB = 2 ** 20;
+
+function rowWith(member: string, request: RequestName, milliseconds: number): Row {
+	const series = new Series(null);
+	series.record({ second: 0, milliseconds });
+	return { member, request, ...series.figures() };
+}
+
+function stepWith(rows: readonly Row[]): Step {
+	return { rate: 1, seconds: 1, rows, generator: { requests: rows.length, late: 0, delayMax: 0 }, elections: [] };
+}
+
+function resultWith(names: readonly string[], milliseconds: number): Result {
+	const members = names.map((name, i) => ({ id: name, name, role: i === 0 ? ('leader' as const) : ('follower' as const), url: null }));
+	const steps = [stepWith(names.map((name) => rowWith(name, 'put', milliseconds)))];
+	const head = { format: RESULT_FORMAT, startedAt: 'today', product: 'etcd', prefix: '/', valueBytes: 4, limitMilliseconds: null } as const;
+	return { ...head, members, steps, breakdown: null, notes: names };
+}
+
+function stateWith(fields: Partial<MemberState>): MemberState {
+	return { id: 'a', leader: 'a', storeBytes: null, quotaBytes: null, metrics: null, ...fields };
+}
+
+test('bench: failed and unanswered requests count as the slowest', () => {
+	const series = new Series(null);
+	for (let milliseconds = 1; milliseconds <= 80; milliseconds++) {
+		series.record({ second: 0, milliseconds });
+	}
+	for (let i = 0; i < 20; i++) {
+		series.recordError(1, i < 5 ? new RpcError(GRPC.deadlineExceeded, 'silent') : new RpcError(GRPC.unavailable, 'refused'));
+	}
+	const { p50, p99, max, failed, unanswered, maxBySecond } = series.figures();
+	assert.deepEqual(
+		{ p50, p99, max, failed, unanswered, maxBySecond },
+		{ p50: 50, p99: null, max: null, failed: 15, unanswered: 5, maxBySecond: [80, null] },
+	);
+});
+
+test('bench: quota: the history is limited by the fullest store, by a share of the quota, and tightly if the size is unknown', () => {
+	const store = (used: number, quota = 100 * MIB) => stateWith({ storeBytes: used * MIB, quotaBytes: quota });
+	const obstacle = (states: readonly MemberState[], written: number, next: number) =>
+		quotaObstacle(states, { written: written * MIB, next: next * MIB });
+	assert.equal(obstacle([store(1), store(88)], 3, 2), null);
+	assert.match(obstacle([store(1), store(89)], 0, 2) ?? '', /uses 89.0 MiB of its quota of 100.0 MiB more than 90 % full/);
+	assert.match(obstacle([store(1)], 4, 2) ?? '', /6.0 MiB of history, and its limit is 5.0 MiB/);
+	assert.match(obstacle([stateWith({})], 0, 5) ?? '', /its limit is 4.0 MiB/);
+	assert.equal(obstacle([store(9_000, -1)], 0, 200), null);
+});
+
+function breakdownWith(fsyncMs: Readonly<Record<string, number | null>>, leaderLines: readonly string[]) {
+	const statesAfter = (count: number) =>
+		Object.entries(fsyncMs).map(([id, ms]) => {
+			const fsyncs = [
+				`etcd_disk_wal_fsync_duration_seconds_count ${count}`,
+				`etcd_disk_wal_fsync_duration_seconds_sum ${9 + (count * (ms ?? 0)) / 1_000}`,
+			];
+			return stateWith({ id, metrics: ms === null ? null : readSamples([...fsyncs, ...(id === 'a' ? leaderLines : [])]) });
+		});
+	const step = stepWith([rowWith('a', 'put', 50), rowWith('a', 'get', 11), rowWith('a', 'serializableGet', 1)]);
+	return breakdownOf({ step, voters: Object.keys(fsyncMs).map((id) => ({ id })), leader: 'a', states: [statesAfter(100), statesAfter(200)] });
+}
+
+test('bench: breakdown: a put waits for the fastest majority', () => {
+	const rtts = Object.entries({ b: 0.002, c: 0.02 }).map(([id, rtt]) => `quorate_peer_recent_round_trip_seconds{To="${id}",quantile="0.5"} ${rtt}`);
+	assert.deepEqual(breakdownWith({ a: 1, b: 40, c: 3 }, rtts), { put: 50, client: 1, network: 20, disk: 3, other: 26 });
+});
+
+test("bench: breakdown: etcd's put also waits for the leader's disk", () => {
+	assert.deepEqual(breakdownWith({ a: 40, b: 1, c: 1 }, []), { put: 50, client: 1, network: 0, disk: 40, other: 9 });
+});
+
+test('bench: breakdown: the disk is not available without the metrics of every voter', () => {
+	assert.deepEqual(breakdownWith({ a: 1, b: 1, c: null }, []), { put: 50, client: 1, network: 10, disk: null, other: null });
+});
+
+test('bench: comparison: the leaders are side by side, even if the members differ', () => {
+	const lines = reportLines(resultWith(['q1'], 2), resultWith(['e2', 'e1'], 7)).filter((line) => line.startsWith('put'));
+	assert.deepEqual(
+		lines.map((line) => line.replace(/ +/g, ' ')),
+		['put q1 (leader) 2.00 2.00 2.00 0 0 e2 (leader) 7.00 7.00 7.00', 'put - - - - - - e1 (follower) 7.00 7.00 7.00'],
+	);
+});
+
+test('bench: markup and control characters in a name stay text', () => {
+	const odd = resultWith(['<b>"x"\x1b[2J'], 1);
+	const page = chartPage(odd, odd);
+	assert.ok(page.includes('&lt;b&gt;') && !page.includes('<b>'));
+	assert.ok(!reportLines(odd, odd).join('').includes('\x1b'));
+});
+
+test('bench: an earlier result is rejected if it is truncated, or if a field has the wrong type', () => {
+	const text = JSON.stringify(resultWith(['a'], 1));
+	assert.notEqual(parseResult(text), null);
+	for (const damaged of [text.slice(0, -9), '{}', 'null', text.replace('"p99":1', '"p99":"1"'), text.replace('"members":[', '"members":[null,')]) {
+		assert.equal(parseResult(damaged), null, damaged);
+	}
+});
+
+test('bench: options: an error names the option, its value and the rule', async () => {
+	const earlier = join(makeTempDirectory('bench'), 'earlier.json');
+	writeFileSync(earlier, JSON.stringify(resultWith(['a'], 1)));
+	const cases = [
+		[['--rate=0'], '--rate=0: must be an integer from 1 to 10000'],
+		[['--duration=-2s'], '--duration=-2s: must be from 1s to 1h0m0s'],
+		[['--step-until=0'], '--step-until=0s: must be from 1ms to 10s'],
+		[['--value-size=2MiB'], '--value-size=2097152: must be an integer from 4 to 1048576'],
+		[[`--compare=${import.meta.filename}`], `--compare=${import.meta.filename}: must be a complete JSON file`],
+		[[`--output=${earlier}/x`], `--output=${earlier}/x: must be in a writable directory`],
+		[[`--compare=${earlier}`, `--output=${earlier}`], `--output=${earlier}: must differ from --compare`],
+	] as const;
+	for (const [args, message] of cases) {
+		const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+		const code = await runCtl(['bench', `--endpoints=unix://${earlier}`, ...args], { stdin, stdout, stderr, env: {} });
+		assert.deepEqual([code, String(stderr.read()).slice(0, 'Error: '.length + message.length)], [128, `Error: ${message}`]);
+	}
+});
+
+test('bench: the abbreviation b still means backup', () => {
+	assert.equal(findSubcommand(ROOT.commands ?? [], 'b')?.name, 'backup');
+});
