@@ -1,50 +1,58 @@
 /** The entry point of `npm run bench`. bench/README.md explains the commands and their output. */
 import { benchIdle } from './cases/idle.ts';
-import { benchJobs } from './cases/jobs.ts';
 import { benchLoad } from './cases/load.ts';
-import { benchMillionKeys } from './cases/million-keys.ts';
-import { benchTargets } from './cases/targets.ts';
 import { benchAuth, benchThroughput } from './cases/throughput.ts';
 import { benchWatches } from './cases/watch.ts';
 import { benchConditions } from './conditions/command.ts';
 import { benchDisk } from './disk/command.ts';
 import { benchFigures } from './figures/command.ts';
 import { compareFiles } from './harness/compare.ts';
-import { benchLeaderLatency, benchRates } from './latency/leader-latency.ts';
+import { RUNNING_CLUSTER_HINT } from './harness/options.ts';
+import { announceDuration } from './harness/progress.ts';
+import { benchLatency } from './latency/command.ts';
 import { benchCases } from './leadership/command.ts';
-import { benchOverview } from './overview/overview.ts';
+import { OLD_NAMES, withCurrentName } from './old-names.ts';
 import { benchScale } from './scale/scale-command.ts';
 import { benchSuite } from './suite/suite-command.ts';
 import { benchSweep } from './sweep/sweep.ts';
 
-const COMMANDS = [
-	{ name: 'suite', run: benchSuite, about: 'regressions against the last release' },
-	{ name: 'conditions', run: benchConditions, about: 'real packet loss, thin links, partitions, slow and fast disks, and more cores (emulated)' },
-	{ name: 'load', run: benchLoad, about: 'single loads: the Kubernetes mix, puts and gets' },
-	{ name: 'scale', run: benchScale, about: 'stores of 8 and 30 GB of Kubernetes objects' },
-	{ name: 'disk', run: benchDisk, about: 'the Kubernetes mix on disks with an IOPS limit' },
-	{ name: 'latency', run: benchOverview, about: 'requests at the leader and at a follower, and a failover, in three minutes' },
-	{ name: 'rates', run: benchRates, about: 'latency at constant rates and with slow links, in two hours' },
-	{ name: 'leadership', run: benchCases, about: 'failover, slow disks, leader placement and read replicas, against fixed bounds' },
-	{ name: 'leader-latency', run: benchLeaderLatency, about: 'an alias: latency without options, leadership with --cases, otherwise rates' },
-	{ name: 'targets', run: benchTargets, about: 'startup, idle CPU, compactions, dashboards, large lists and large stores' },
-	{ name: 'jobs', run: benchJobs, about: 'lists, counts, snapshots and leases' },
-	{ name: 'watch', run: benchWatches, about: 'event delivery to many watchers' },
-	{ name: 'million-keys', run: benchMillionKeys, about: 'a store of a million keys' },
-	{ name: 'idle', run: benchIdle, about: 'the memory of an empty member' },
-	{ name: 'auth', run: benchAuth, about: 'the cost of access control' },
-	{ name: 'sweep', run: benchSweep, about: 'the best placement and worker counts for this machine' },
+interface Command {
+	readonly name: string;
+	readonly about: string;
+	/** The duration with the default options, unless the command is quick or reports its duration itself. */
+	readonly takes?: string;
+	run(args: readonly string[]): Promise<void> | void;
+}
+
+const COMMANDS: readonly Command[] = [
+	{ name: 'latency', run: benchLatency, about: 'requests at the leader and at a follower, fixed rates, slow links and failovers' },
+	{ name: 'load', run: benchLoad, about: 'the Kubernetes mix, puts and gets; bulk operations, performance targets and a million keys' },
+	{ name: 'suite', run: benchSuite, about: 'regressions against the last release', takes: 'about an hour' },
+	{ name: 'conditions', run: benchConditions, about: 'real bad networks, slow and fast disks, and more cores (emulated)', takes: 'about an hour' },
+	{ name: 'leadership', run: benchCases, about: 'failover, slow disks, leader placement and read replicas', takes: 'an hour or more' },
+	{ name: 'scale', run: benchScale, about: 'stores of 8 and 30 GB of Kubernetes objects', takes: 'several hours' },
+	{ name: 'disk', run: benchDisk, about: 'the Kubernetes mix on disks with an IOPS limit', takes: 'about ten minutes' },
+	{ name: 'watch', run: benchWatches, about: 'event delivery to many watchers', takes: 'five to ten minutes' },
+	{ name: 'idle', run: benchIdle, about: 'the memory of an empty member', takes: 'about three minutes' },
+	{ name: 'auth', run: benchAuth, about: 'the cost of access control', takes: 'about three minutes' },
+	{ name: 'sweep', run: benchSweep, about: 'the best placement and worker counts for this machine', takes: 'about a minute for each setting' },
 	{ name: 'compare', run: compareFiles, about: 'the significant differences between two result files' },
 	{ name: 'figures', run: benchFigures, about: 'writes the recorded figures into the pages; --measure records them again' },
 ];
+const UNNAMED: Command = { name: '', run: benchThroughput, about: 'puts and gets in a closed loop', takes: 'about six minutes for each system' };
 
-const args = process.argv.slice(2);
-const command = COMMANDS.find(({ name }) => name === args[0]);
-if (command === undefined && args.includes('--help')) {
-	console.log(COMMANDS.map(({ name, about }) => `npm run bench -- ${name.padEnd(16)}${about}`).join('\n'));
+const commandLine = withCurrentName(process.argv.slice(2));
+const command = COMMANDS.find(({ name }) => name === commandLine[0]) ?? UNNAMED;
+if (!commandLine.includes('--help')) {
+	if (command.takes !== undefined) {
+		announceDuration(command.takes);
+	}
+} else if (command === UNNAMED) {
+	const lines = [...COMMANDS, UNNAMED].map(({ name, about, takes }) => `npm run bench -- ${name.padEnd(12)}${about}${takes ? ` (${takes})` : ''}`);
+	console.log([...lines, '', OLD_NAMES, RUNNING_CLUSTER_HINT, ''].join('\n'));
 }
 try {
-	await (command === undefined ? benchThroughput(args) : command.run(args.slice(1)));
+	await command.run(commandLine.slice(command === UNNAMED ? 0 : 1));
 } catch (error) {
 	console.error(error instanceof Error ? error.message : error);
 	process.exitCode = 1;

@@ -1,9 +1,9 @@
-/** `npm run bench -- jobs`: times bulk operations against the latest etcd, each from its first request to its last response. */
+/** `npm run bench -- load jobs`: times bulk operations against the latest etcd, each from its first request to its last response. */
 import { fillManyKeys, manyKey } from '../../test/support/loads/many-keys.ts';
 import { usageOf } from '../../test/support/processes/usage.ts';
 import { LARGE_QUOTA, manyKeysOption } from '../harness/loads.ts';
-import { integer, keysOf, parseOptions, SET_UP, someOf, text } from '../harness/options.ts';
-import { type Report, resultPath, setUp } from '../harness/report.ts';
+import { integer, keysOf, type SET_UP, someOf, text, type Values } from '../harness/options.ts';
+import type { Report } from '../harness/report.ts';
 import type { Measured } from '../harness/results.ts';
 import { type Session, secondsOf, withSessions } from '../harness/session.ts';
 import { Caller } from './caller.ts';
@@ -52,17 +52,15 @@ const JOBS = {
 	delete: { prepare: ({ session, keys }) => fill(session, keys), work: ({ caller }) => caller.deleteAll() },
 } satisfies Readonly<Record<string, Job>>;
 
-const OPTIONS = {
-	jobs: someOf(keysOf(JOBS)),
+export const JOB_NAMES = keysOf(JOBS);
+export const JOB_OPTIONS = {
+	jobs: someOf(JOB_NAMES),
 	keys: manyKeysOption(100_000),
 	runs: integer(9, 1, 'alternating runs, after one warm-up run'),
 	placement: text('NAME', 'auto', "quorate's placement"),
-	...SET_UP,
 };
 
-export async function benchJobs(args: readonly string[]): Promise<void> {
-	const options = parseOptions('jobs [options]', OPTIONS, args);
-	const report = setUp('jobs', options, resultPath('jobs'));
+export async function measureJobs(report: Report, options: Values<typeof JOB_OPTIONS & typeof SET_UP>): Promise<void> {
 	const etcd = { ...options, ...LARGE_QUOTA, system: 'etcd', connections: 1 };
 	await withSessions([{ ...etcd, system: options.placement, name: 'quorate' }, etcd], async (sessions) => {
 		const systems: Filled[] = [];
@@ -73,7 +71,6 @@ export async function benchJobs(args: readonly string[]): Promise<void> {
 			await measureJob(report, { step, systems, runs: options.runs, warmUps: 1 });
 		}
 	});
-	report.finish();
 }
 
 export async function populate(session: Session, keys: number): Promise<Filled> {

@@ -1,4 +1,4 @@
-/** `npm run bench -- load`: runs the given loads of the stock client on the given systems. It does not build the product or write a result file. */
+/** `npm run bench -- load`: runs named cases, or else loads of the stock client. Loads neither build the product nor write a result file. */
 
 import { IMPAIRMENTS, impair, layoutFor } from '../harness/impairments.ts';
 import { LOAD_KINDS, parseLoad } from '../harness/loads.ts';
@@ -6,8 +6,12 @@ import { DATA_ROOT, integer, number, type Option, parseOptions, SEED, TLS, timin
 import { spread } from '../harness/results.ts';
 import { describeSample, FIGURES, type Figure, type Sample } from '../harness/sample.ts';
 import { CONNECTIONS, withSession } from '../harness/session.ts';
+import { CASE_SETS, parseCases, runCases } from './case-sets.ts';
 
-const USAGE = `load LOAD... [options]     uses the existing dist/; the loads run in order on one cluster
+const USAGE = `load SET|CASE... [options]     runs a set, or some of its cases; load SET --help lists the options
+${CASE_SETS.map(({ name, takes, cases }) => `  ${name.padEnd(23)}${takes}${cases.length > 0 ? ': ' : ''}${cases.join(', ')}`).join('\n')}
+
+npm run bench -- load LOAD... [options]     uses the existing dist/; the loads run in order on one cluster
   LOAD                   KIND@CLIENTS or KIND@full (closed loop), KIND@RATE/s (open loop); put@1+watch adds a watcher
                          kinds: ${LOAD_KINDS.join(', ')}; the mix needs --seconds 5 to include a compaction`;
 
@@ -27,6 +31,10 @@ const OPTIONS = {
 };
 
 export async function benchLoad(args: readonly string[]): Promise<void> {
+	const cases = parseCases(args);
+	if (cases !== null) {
+		return runCases(cases);
+	}
 	const { positionals: loads, warmup, seconds, ...options } = parseOptions(USAGE, OPTIONS, args);
 	if (loads.length === 0) {
 		return benchLoad(['--help']);

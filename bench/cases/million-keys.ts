@@ -1,12 +1,12 @@
-/** `npm run bench -- million-keys`: the memory, put latency, restarts and compaction of a member that holds a million keys in five versions. */
+/** `npm run bench -- load million-keys`: the memory, put latency, restarts and compaction of a member that holds a million keys in five versions. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { STORE_WHOLE_CHECK_BYTES_MAX } from '../../src/base/limits.ts';
 import { fillManyKeys, MANY_KEYS_RANGE } from '../../test/support/loads/many-keys.ts';
 import { usageOf } from '../../test/support/processes/usage.ts';
 import { KEY_SPACE, LARGE_QUOTA, MANY_PREFIX, manyKeysOption } from '../harness/loads.ts';
 import { type BenchMember, WAIT_SECONDS_MAX } from '../harness/member.ts';
-import { integer, number, parseOptions, SET_UP, type Values } from '../harness/options.ts';
-import { type Report, setUp } from '../harness/report.ts';
+import { integer, number, type SET_UP, type Values } from '../harness/options.ts';
+import type { Report } from '../harness/report.ts';
 import type { Measured } from '../harness/results.ts';
 import { megabytesOf } from '../harness/sample.ts';
 import { type Session, secondsOf, withoutErrors, withSession } from '../harness/session.ts';
@@ -15,25 +15,22 @@ export const IDLE_MS = 10_000;
 /** How long the load runs before the compaction starts and after it ends. */
 const AROUND_SECONDS = 2;
 
-const OPTIONS = {
+export const MILLION_OPTIONS = {
 	...KEY_SPACE,
 	keys: manyKeysOption(1_000_000),
 	versions: integer(5, 1, 'writes of each key'),
 	runs: integer(5, 1, 'runs of each latency and restart measurement'),
 	seconds: number(5, 0.1, 'duration of each latency measurement'),
 	rate: integer(200, 1, 'requests per second in the constant-rate measurements'),
-	...SET_UP,
 };
+type Options = Values<typeof MILLION_OPTIONS & typeof SET_UP>;
 
-export async function benchMillionKeys(args: readonly string[]): Promise<void> {
-	const options = parseOptions('million-keys [options]', OPTIONS, args);
-	const report = setUp('million-keys', options);
+export async function measureMillionKeys(report: Report, options: Options): Promise<void> {
 	const server = { ...options, ...LARGE_QUOTA, system: 'quorate', connections: 1 };
 	await withSession(server, (full) => withSession({ ...server, name: 'empty' }, (empty) => measure(report, options, { full, empty })));
-	report.finish();
 }
 
-async function measure(report: Report, options: Values<typeof OPTIONS>, { full, empty }: Record<'full' | 'empty', Session>): Promise<void> {
+async function measure(report: Report, options: Options, { full, empty }: Record<'full' | 'empty', Session>): Promise<void> {
 	const { keys, versions, valueBytes, runs, seconds, rate } = options;
 	const { member } = full;
 	const load = { prefix: MANY_PREFIX, keys, valueBytes, seconds };

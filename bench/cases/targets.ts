@@ -1,12 +1,12 @@
-/** `npm run bench -- targets`: checks quorate's performance targets, and reports the latest etcd's figures. bench/README.md lists the cases. */
+/** `npm run bench -- load targets`: checks quorate's performance targets, beside etcd's figures. bench/cases/README.md lists the cases. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { LeaseStorm } from '../../test/support/loads/lease-storm.ts';
 import { fillManyKeys } from '../../test/support/loads/many-keys.ts';
 import { withPages } from '../../test/support/monitoring/page-readers.ts';
 import { usageOf } from '../../test/support/processes/usage.ts';
 import { LARGE_QUOTA, MANY_PREFIX, manyKeysOption, PREFIX } from '../harness/loads.ts';
-import { integer, keysOf, number, parseOptions, SET_UP, someOf, type Values } from '../harness/options.ts';
-import { type Report, resultPath, setUp } from '../harness/report.ts';
+import { integer, keysOf, number, type SET_UP, someOf, type Values } from '../harness/options.ts';
+import type { Report } from '../harness/report.ts';
 import type { Measured } from '../harness/results.ts';
 import { megabytesOf } from '../harness/sample.ts';
 import { type Session, secondsOf, withoutErrors, withSession, withSessions } from '../harness/session.ts';
@@ -15,26 +15,25 @@ import { measureJob, populate } from './jobs.ts';
 import { IDLE_MS, measureFill, measureRestart, memoryOf } from './million-keys.ts';
 import { measureWatchers } from './watch.ts';
 
+const CASES = { starts, 'idle-scraped': idleScraped, writers, dashboards, listers, events, counts, sizes };
+export const TARGET_NAMES = keysOf(CASES);
+
 const OPTIONS = {
 	runs: integer(5, 1, 'alternating runs'),
 	seconds: number(3, 0.1, 'duration of each run in dashboards and events'),
 	keys: manyKeysOption(1_000_000),
-	...SET_UP,
 };
-type Context = Values<typeof OPTIONS> & { readonly report: Report; readonly system: string };
+export const TARGET_OPTIONS = { cases: someOf(TARGET_NAMES), ...OPTIONS };
+type Context = Values<typeof OPTIONS & typeof SET_UP> & { readonly report: Report; readonly system: string };
 
-const CASES = { starts, 'idle-scraped': idleScraped, writers, dashboards, listers, events, counts, sizes };
 const FEW = { prefix: MANY_PREFIX, keys: 10_000, valueBytes: 256 };
 const SCRAPES = 60;
 const SETTLE_MS = 10_000;
 
-export async function benchTargets(args: readonly string[]): Promise<void> {
-	const options = parseOptions('targets [options]', { cases: someOf(keysOf(CASES)), ...OPTIONS }, args);
-	const report = setUp('targets', options, resultPath('targets'));
+export async function measureTargets(report: Report, options: Values<typeof TARGET_OPTIONS & typeof SET_UP>): Promise<void> {
 	for (const name of options.cases) {
 		await CASES[name]({ ...options, ...LARGE_QUOTA, report, system: 'quorate' });
 	}
-	report.finish();
 }
 
 /** Each run has a new member of quorate or etcd, which runs alone. Returns the step. */
@@ -181,7 +180,4 @@ async function sizes(context: Context): Promise<void> {
 		return { figures: { ...figures, ...memoryOf(member), ...(await measureRestart(member, 'SIGTERM')).figures } };
 	});
 	report.judgeMedian({ step, figure: 'ready', to: null }, { atMost: 3 });
-	await onBoth(context, 'the same in txns of 100 puts', 1, ({ member }) =>
-		measureFill(member, keys * versions, () => fillManyKeys(member.clientUrl, { ...FEW, keys, versions })),
-	);
 }

@@ -11,6 +11,7 @@ import {
 	option,
 	parseOptions,
 	RANDOM_SEED,
+	RUNNING_CLUSTER_HINT,
 	SET_UP,
 	timing,
 	type Values,
@@ -120,7 +121,7 @@ function parseRow(name: string, flag: string) {
 
 function hostAndPort(target: string): string {
 	if (!URL.canParse(target) || !target.startsWith('http://')) {
-		throw new Error(`--target must start with http://, got ${target}`);
+		throw new Error(`--target must start with http://, got ${target}. ${RUNNING_CLUSTER_HINT}`);
 	}
 	return new URL(target).host;
 }

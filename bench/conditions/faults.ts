@@ -10,7 +10,7 @@ import type { BenchMember } from '../harness/member.ts';
 import type { Measured } from '../harness/results.ts';
 import { latenciesOf } from '../harness/sample.ts';
 import { type Session, secondsOf } from '../harness/session.ts';
-import { KEYS } from '../overview/requests.ts';
+import { KEYS } from '../latency/requests.ts';
 import { networkOf, onLinks, type Step } from './steps.ts';
 
 interface Backlog {

@@ -8,7 +8,7 @@ import { Subject } from '../disk/subject.ts';
 import type { Measured } from '../harness/results.ts';
 import { latenciesOf } from '../harness/sample.ts';
 import type { Session } from '../harness/session.ts';
-import { KEYS } from '../overview/requests.ts';
+import { KEYS } from '../latency/requests.ts';
 
 /** `scale` multiplies the step's durations and sizes. */
 export type Step<Result = Measured> = (session: Session, scale: number) => Promise<Result>;

@@ -6,7 +6,7 @@ import { integer, keysOf, list, parseOptions, SET_UP, someOf, type Values } from
 import { type Report, setUp } from '../harness/report.ts';
 import { grouped, type Measurement } from '../harness/results.ts';
 import { openSession } from '../harness/session.ts';
-import { stepTable } from '../latency/html-report.ts';
+import { stepTable } from '../latency/report.ts';
 import { CASES, type DiskCase } from './cases.ts';
 import { type DiskRun, Subject } from './subject.ts';
 

@@ -12,6 +12,7 @@ const OPTIONS = {
 export async function benchFigures(args: readonly string[]): Promise<void> {
 	const { measure, dataRoot } = parseOptions('figures [options]', OPTIONS, args);
 	if (measure) {
+		console.error('Measuring the figures takes about 50 minutes.');
 		await benchConditions(['--cases', [...PUBLISHED_CASES, 'cores'].join(','), '--data-root', dataRoot]);
 	}
 	if (process.exitCode !== undefined) {

@@ -3,7 +3,7 @@ import { type CaseName, COMPARED } from '../conditions/cases.ts';
 import type { Machine } from '../harness/machine.ts';
 import { grouped, type Measurement, ratiosOf, type Samples, samplesOf, spread, valuesOf } from '../harness/results.ts';
 import { FIGURES, type Figure, type Sample, showNumber, sum } from '../harness/sample.ts';
-import { drawOverview } from '../overview/report.ts';
+import { drawOverview } from '../latency/report.ts';
 import { type Row, SECTIONS } from './rows.ts';
 
 type Run = Measurement & Partial<Pick<Sample, 'lists'>>;

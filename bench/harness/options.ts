@@ -9,7 +9,7 @@ export interface Option<Value> {
 	read(given: readonly string[], flag: string): Value;
 }
 
-type Table = Readonly<Record<string, Option<unknown>>>;
+export type Table = Readonly<Record<string, Option<unknown>>>;
 export type Values<T extends Table> = { readonly [Key in keyof T]: ReturnType<T[Key]['read']> };
 
 /** Throws an Error with a message for the user if the text is invalid. */
@@ -25,20 +25,36 @@ export const RANDOM_SEED = { ...integer(Math.floor(Math.random() * 2 ** 31), 0, 
 export const TLS = toggle('mutual TLS for clients and peers');
 export const AGAINST = list('none', oneOf(['etcd', 'etcd-3.4']), "also measure etcd (the latest, built from its Go module) or etcd-3.4 (Debian's)");
 export const QUORATE_FLAGS = text('FLAGS', '', "additional flags for quorate, separated by spaces: --flags='--api-workers 4'");
+export const RUNNING_CLUSTER_HINT = 'To measure a running cluster, also with TLS, run: quorate bench --endpoints URL';
 
 /** Prints the help text and exits if --help is given. The key `positionals` receives the arguments that are not flags. */
 export function parseOptions<T extends Table>(usage: string, table: T, args: readonly string[]): Values<T> {
-	const nameOf = (key: string): string => key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-	const flags = Object.entries(table).flatMap(([key, each]) => (key === 'positionals' ? [] : [{ name: nameOf(key), ...each }]));
+	const flags = flagsOf(table);
 	if (args.includes('--help')) {
-		const lines = flags.map(({ name, argument, about }) => `  ${`--${name} ${argument ?? ''}`.padEnd(23)}${about}`);
-		console.log([`npm run bench -- ${usage}`, ...lines].join('\n'));
+		console.log(`npm run bench -- ${usage}\n${describeOptions(table)}`);
 		process.exit(0);
+	}
+	const misplaced = ['target', 'endpoints'].find((name) => !(name in table) && args.some((arg) => arg.split('=')[0] === `--${name}`));
+	if (misplaced !== undefined) {
+		throw new Error(`this benchmark starts its own servers, and has no --${misplaced}. ${RUNNING_CLUSTER_HINT}`);
 	}
 	const types = flags.map(({ name, argument }) => [name, { type: argument === null ? 'boolean' : 'string', multiple: true }] as const);
 	const { values, positionals } = parseArgs({ args: [...args], options: Object.fromEntries(types), allowPositionals: 'positionals' in table });
 	const given = (key: string): readonly string[] => (key === 'positionals' ? positionals : (values[nameOf(key)] ?? []).map(String));
 	return Object.fromEntries(Object.entries(table).map(([key, { read }]) => [key, read(given(key), `--${nameOf(key)}`)])) as Values<T>;
+}
+
+export function describeOptions(table: Table): string {
+	const lines = flagsOf(table).map(({ name, argument, about }) => `  ${`--${name} ${argument ?? ''}`.padEnd(23)}${about}`);
+	return lines.join('\n');
+}
+
+function flagsOf(table: Table): readonly (Option<unknown> & { readonly name: string })[] {
+	return Object.entries(table).flatMap(([key, each]) => (key === 'positionals' ? [] : [{ name: nameOf(key), ...each }]));
+}
+
+function nameOf(key: string): string {
+	return key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
 /** If the flag is repeated, its last value applies. */

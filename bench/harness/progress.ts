@@ -40,6 +40,10 @@ export class Progress {
 	}
 }
 
+export function announceDuration(duration: string, subject = 'this benchmark'): void {
+	console.error(`With the default options, ${subject} takes ${duration}.`);
+}
+
 export interface Bar {
 	readonly share: number;
 	readonly what: string;

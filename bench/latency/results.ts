@@ -1,7 +1,8 @@
-/** Derives the figures of a run at a constant rate from its timed requests. Pure. */
+/** Derives the figures of a run at a fixed rate, and of a failover, from their timed requests. Pure. */
 import { build, encodeIntoCompressedBase64 } from 'hdr-histogram-js';
 import type { TimedRequest } from '../../test/support/loads/driver.ts';
-import type { Measurement } from '../harness/results.ts';
+import { grouped, type Measured, type Measurement } from '../harness/results.ts';
+import { type Operation, pauses, type Span } from '../leadership/evaluate.ts';
 
 export interface LatencyRun extends Measurement {
 	/** The latencies of the successful requests in microseconds: HdrHistogram V2, compressed, in base64. */
@@ -17,7 +18,14 @@ export interface TimeSlice {
 	readonly failed: number;
 }
 
-export const SLICE_MS = 20;
+/** A failover, which begins with the kill. Its load stopped at `end`. */
+export interface Kill extends Span {
+	readonly end: number;
+}
+
+const SLICE_MS = 20;
+/** The time before a kill that its slices and errors include. */
+const BEFORE_KILL_MS = 1_000;
 /** A rate is sustained if this fraction of the requests succeeds within the limit. The total includes errors and requests without a response. */
 const SUSTAINED_SHARE = 0.99;
 
@@ -34,6 +42,17 @@ export function distributionOf(requests: readonly TimedRequest[]): Pick<LatencyR
 	const at = (percentile: number): number => histogram.getValueAtPercentile(percentile) / 1_000;
 	const figures = histogram.totalCount === 0 ? {} : { p50: at(50), p99: at(99), p999: at(99.9), max: at(100) };
 	return { figures, histogram: encodeIntoCompressedBase64(histogram) };
+}
+
+export function failoverOf(operations: readonly Operation[], kill: Kill): Measured & Pick<LatencyRun, 'slices'> {
+	const puts = operations.filter(({ kind, sent }) => kind === 'put' && sent >= kill.lo - BEFORE_KILL_MS && sent < kill.end);
+	const requests = puts.map(({ sent, done, error }): TimedRequest => [1_000 * sent, 1_000 * (done - sent), error === '']);
+	const failed = puts.filter(({ error }) => error !== '');
+	return {
+		figures: { longestGap: pauses(puts, [kill])[0] ?? Number.NaN, firstWrite: firstWriteMs(requests, 1_000 * kill.lo) },
+		errors: Object.fromEntries(grouped(failed, ({ error }) => error).map(([error, group]) => [error, group.length])),
+		slices: sliced(requests, 1_000 * kill.lo),
+	};
 }
 
 /** Returns the time from the kill to the first success of a write that was scheduled after it, or Infinity. `killedAt` is in Unix microseconds. */

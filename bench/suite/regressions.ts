@@ -1,4 +1,4 @@
-/** Compares each placement with the same placement of the baseline, run by run. bench/README.md explains the rule. Pure. */
+/** Compares each placement with the same placement of the baseline, run by run. bench/suite/README.md explains the rule. Pure. */
 import { ratiosOf, type Series, samplesOf, spread } from '../harness/results.ts';
 import { FIGURES, type Figure, showNumber } from '../harness/sample.ts';
 import { CASES, figuresOf } from './cases.ts';

@@ -1,4 +1,4 @@
-/** Many open dashboards during writes. `npm run bench -- targets` measures what they cost the writers. */
+/** Many open dashboards during writes. `npm run bench -- load dashboards` measures what they cost the writers. */
 import { test } from 'node:test';
 import { isFullForm } from '../../support/full-form.ts';
 import { withCluster } from '../../support/members/cluster.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { summarize } from '../../../bench/conditions/slow-cores.ts';
 import { describeStep } from '../../../bench/conditions/table.ts';
 import { layoutFor } from '../../../bench/harness/impairments.ts';
-import { parseOverviewOptions } from '../../../bench/overview/options.ts';
+import { parseOverviewOptions } from '../../../bench/latency/options.ts';
 import { runsOf } from './suite-fixture.ts';
 
 test('bench: conditions: a row has the median, the ratios to etcd and to the same placement of the last release, and each run', () => {

@@ -2,7 +2,7 @@ import { doesNotMatch, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import { barOf, Progress } from '../../../bench/harness/progress.ts';
 import { notesOf, tableOf } from '../../../bench/harness/results.ts';
-import { htmlReport } from '../../../bench/latency/html-report.ts';
+import { drawRates, htmlReport } from '../../../bench/latency/report.ts';
 import { drawPlot, evenTicks, logarithmicTicks } from '../../../src/admin/ctl/bench/svg-plot.ts';
 import { failOver, HEAD, rateRun } from './latency-fixture.ts';
 
@@ -14,21 +14,23 @@ const SAMPLES = [
 	...[1_200, Number.POSITIVE_INFINITY].map(failOver),
 ];
 
-test('bench: report: the page has every plot, and no scripts or external resources', () => {
-	const page = htmlReport(HEAD, SAMPLES);
-	doesNotMatch(page, /<script|<link|<img|https?:|url\(/);
-	equal(page.match(/<svg /g)?.length, 4);
+const CHART = drawRates(SAMPLES, ['quorate', 'etcd']);
+
+test('bench: report: the page has the chart and a table for each step, and no scripts or external resources', () => {
+	const page = htmlReport(HEAD, SAMPLES, CHART);
+	doesNotMatch(page, /<script|<link|<img|src=|href=|url\(/);
+	equal(page.match(/<svg /g)?.length, 1);
+	equal(page.match(/<table>/g)?.length, 4);
 	match(page, /a &lt;processor&gt;/);
 });
 
-test('bench: report: missing measurements produce no NaN or infinite coordinates', () => {
-	doesNotMatch(htmlReport(HEAD, SAMPLES), /points="[^"]*(NaN|Infinity)/);
-	doesNotMatch(htmlReport(HEAD, [{ ...failOver(Number.POSITIVE_INFINITY, 1), slices: [] }]), /points="[^"]*(NaN|Infinity)/);
+test('bench: report: the chart has a panel for each figure', () => {
+	const panels = [...CHART.matchAll(/font-weight="bold">([^<]*)/g)].map(([, heading]) => heading);
+	equal(panels.join('; '), '3 put: p50 (ms); 3 put: p99 (ms); 3 put: knee (/s); fail-over 3: first write (ms)');
 });
 
-test('bench: report: runs with very different latencies are merged into one line', () => {
-	const runs = [rateRun({}), rateRun({ run: 2 }, { 3000000: 500 })];
-	match(htmlReport(HEAD, runs), /points="[^"]+"/);
+test('bench: report: missing measurements produce no NaN or infinite coordinates', () => {
+	doesNotMatch(CHART, /="[^" ]*(NaN|Infinity)/);
 });
 
 test('bench: report: the table lists rates, errors, ratios, knees and kills without a write', () => {

@@ -1,7 +1,7 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeFromCompressedBase64 } from 'hdr-histogram-js';
-import { distributionOf, firstWriteMs, isSustained, sliced } from '../../../bench/latency/results.ts';
+import { distributionOf, failoverOf, firstWriteMs, isSustained, sliced } from '../../../bench/latency/results.ts';
 import { requestsOf } from './latency-fixture.ts';
 
 test('bench: results: percentiles come from counts, and the whole histogram is kept', () => {
@@ -45,4 +45,11 @@ test('bench: results: the timeline counts responses at their arrival, and failur
 		{ at: -20, answered: 1, failed: 0 },
 		{ at: 0, answered: 1, failed: 1 },
 	]);
+});
+
+test('bench: results: a failover has the pause, the first write and the errors of its own puts', () => {
+	const put = (sent: number, done: number, error = '') => ({ kind: 'put', sent, done, error });
+	const operations = [put(1_000, 1_001, 'earlier'), put(4_980, 4_990), put(5_010, 5_020, 'no leader'), put(5_030, 5_200), put(5_400, 5_410)];
+	const { figures, errors } = failoverOf(operations, { lo: 5_000, hi: 5_100, end: 6_000 });
+	deepEqual({ figures, errors }, { figures: { longestGap: 210, firstWrite: 200 }, errors: { 'no leader': 1 } });
 });

@@ -1,8 +1,8 @@
 /** The table, the chart and the options of the benchmark's overview. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseOverviewOptions } from '../../../bench/overview/options.ts';
-import { describeOverview, drawOverview } from '../../../bench/overview/report.ts';
+import { parseOverviewOptions } from '../../../bench/latency/options.ts';
+import { describeOverview, drawOverview } from '../../../bench/latency/report.ts';
 
 const SYSTEMS = ['etcd', 'own'];
 const runs = (system, values) => values.map((milliseconds) => ({ system, rtt: 20, at: 'follower', title: 'put', milliseconds }));

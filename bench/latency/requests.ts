@@ -34,5 +34,3 @@ export const REQUESTS = {
 		figures: ({ requests, seconds }) => ({ 'time per request of the full mix': (1_000 * seconds) / requests }),
 	},
 } as const satisfies Readonly<Record<string, Request>>;
-
-export type RequestName = keyof typeof REQUESTS;
