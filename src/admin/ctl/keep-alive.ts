@@ -20,16 +20,15 @@ const RETRY_MILLISECONDS = 500;
 /** A TTL of 0 or less in the response means that the lease no longer exists. */
 export async function renew(session: Session, id: Long, timeoutMs = session.commandMs): Promise<KeepAliveResponse> {
 	const stream = await session.stream(LEASE.keepAlive, timeoutMs);
-	try {
-		stream.send({ ID: id });
-		stream.end();
-		for await (const response of stream.responses) {
-			return response;
-		}
-	} finally {
-		stream.cancel();
+	stream.send({ ID: id });
+	const first = await stream.responses.next();
+	if (first.done === true) {
+		throw new RpcError(GRPC.unavailable, 'the server closed the keep-alive stream without a response');
 	}
-	throw new RpcError(GRPC.unavailable, 'the server closed the keep-alive stream without a response');
+	// etcd's gRPC proxy drops the response if the stream ends earlier. A canceled stream would count as a failed call in the server's metrics.
+	stream.end();
+	stream.responses.next().then(stream.cancel, stream.cancel);
+	return first.value;
 }
 
 /** Yields the response to each renewal, and ends once the lease no longer exists. Throws if no renewal succeeds before the TTL runs out. */

@@ -206,6 +206,30 @@ export const OPERATIONS: ProveGroup = {
 			programs: [CC, GO],
 			release: { minutes: 8, isOptional: true, placement: 'own' },
 		},
+		'bench-installed': {
+			shows:
+				'quorate bench works from a packed install without Go, on quorate and etcd 3.4 and 3.7, with mutual TLS and a user limited to one prefix',
+			files: ['test/proofs/bench/installed.test.ts'],
+			environment: { QUORATE_DIST: '1' },
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 2, isOptional: true, placement: 'own' },
+		},
+		'bench-accuracy': {
+			shows:
+				"the medians of quorate bench agree with etcd's Go client at 2 and 20 ms RTT, and it finds an injected pause, RTT and fsync delay. Needs root and an idle machine",
+			files: ['test/proofs/bench/accuracy.test.ts'],
+			environment: { QUORATE_DIST: '1' },
+			programs: [CC, GO],
+			release: { minutes: 2.5, isOptional: true, placement: 'own' },
+		},
+		'bench-faults': {
+			shows: 'after signals, failed members, a lost lease or a nearly full quota, quorate bench reports what happened, and leaves no key',
+			files: ['test/proofs/bench/faults.test.ts'],
+			environment: { QUORATE_DIST: '1' },
+			inBothPlacements: true,
+			release: { minutes: 3, isOptional: true, placement: 'own' },
+		},
 		resets: {
 			shows:
 				'ten resets of all peer traffic for 150 ms do not depose the leader, and ten killed leaders are replaced before the election timeout. Needs root',

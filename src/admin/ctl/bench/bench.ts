@@ -83,18 +83,17 @@ async function resultOf({ startedAt, members, run, notes }: Measured, { prefix, 
 	const [step] = steps;
 	const isComplete = members.every(({ isListed }) => isListed);
 	const breakdown = step === undefined || leader === null || !isComplete ? null : breakdownOf({ step, voters, leader, states: [before, after] });
-	const product = productOf(before);
 	const hasMoved = leader !== null && lastLeader !== null && lastLeader !== leader;
 	const findings = [
 		...(hasMoved ? [`The leader changed from ${titleIn(listed, leader)} to ${titleIn(listed, lastLeader)} during the run.`] : []),
 		...steps.flatMap((each) => disturbancesOf(each, listed)),
-		...describeBreakdown(breakdown),
-		...(product === 'quorate' ? await suggestTuning(voters) : []),
+		...describeBreakdown(breakdown, step),
+		...(await suggestTuning(voters, before)),
 	];
 	return {
 		format: RESULT_FORMAT,
 		startedAt,
-		product,
+		product: productOf(before),
 		prefix,
 		valueBytes,
 		limitMilliseconds,

@@ -1,8 +1,10 @@
 /** Explains the latency of a put at the leader by the network and the disks, and words what would help. */
 
+import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { showMs } from '../../../clients/status/format.ts';
 import { meanOf, type Samples, samplesOf } from '../../../clients/status/metric-lines.ts';
 import { FACTS_PATH, readFacts } from '../../doctor/member/facts.ts';
+import { hasFallenBehind } from './load.ts';
 import { type Member, type MemberState, pageAt } from './members.ts';
 import { type Breakdown, type Result, rowOf, type Step } from './result.ts';
 import { rounded } from './series.ts';
@@ -16,6 +18,7 @@ export interface Evidence {
 }
 
 const FSYNC = 'etcd_disk_wal_fsync_duration_seconds';
+const IDLE_METRIC = 'quorate_thread_idle_seconds_total';
 const RECENT_RTT = 'quorate_peer_recent_round_trip_seconds';
 
 const REMEDIES = {
@@ -41,12 +44,13 @@ export function breakdownOf({ step, voters, leader, states }: Evidence): Breakdo
 	// etcd's RTT metric is unusable: it has a sample every 30 s, of a moving average that includes handshakes. A linearizable get takes one round trip
 	// to a quorum more than a serializable get, and the fastest ones have not waited for anything else.
 	const quorumRtt = voters.length === 1 ? 0 : Math.max(0, gets.min - localGets.min);
+	const rtts = rttsOf({ voters, leader, quorumRtt }, metricsOf(leader).at(-1) ?? new Map());
 	const paths = voters.flatMap(({ id }) => {
 		const disk = meanOf(
 			metricsOf(id).map((samples) => ({ at: 0, samples })),
 			FSYNC,
 		);
-		return disk === null ? [] : [{ id, disk, network: id === leader ? 0 : (rttTo(id, metricsOf(leader).at(-1)) ?? quorumRtt) }];
+		return disk === null ? [] : [{ id, disk, network: rtts.get(id) ?? 0 }];
 	});
 	const known = { put: puts.mean, client: localGets.min };
 	if (paths.length < voters.length) {
@@ -59,12 +63,25 @@ export function breakdownOf({ step, voters, leader, states }: Evidence): Breakdo
 	return { ...known, network: rounded(network) ?? 0, disk: rounded(disk), other: rounded(Math.max(0, known.put - known.client - network - disk)) };
 }
 
-function rttTo(id: string, metrics: Samples | undefined): number | null {
-	const found = samplesOf(metrics ?? new Map(), RECENT_RTT).find(([, { labels }]) => labels['To'] === id && labels['quantile'] === '0.5');
-	return found === undefined ? null : 1_000 * found[1].value;
+/** Returns the RTT from the leader to each other voter. Only quorate's metrics distinguish the voters. */
+function rttsOf(
+	{ voters, leader, quorumRtt }: Pick<Evidence, 'voters' | 'leader'> & { readonly quorumRtt: number },
+	metrics: Samples,
+): ReadonlyMap<string, number> {
+	const medians = samplesOf(metrics, RECENT_RTT).filter(([, { labels }]) => labels['quantile'] === '0.5');
+	const rtts = voters
+		.filter(({ id }) => id !== leader)
+		.map(({ id }) => {
+			const seconds = medians.find(([, { labels }]) => labels['To'] === id)?.[1].value;
+			return { id, rtt: seconds === undefined ? quorumRtt : seconds * MILLISECONDS_PER_SECOND };
+		})
+		.sort((a, b) => a.rtt - b.rtt);
+	// The medians include the members' waits for a CPU, which would make an overloaded machine look like a slow network.
+	const excess = Math.max(0, (rtts[Math.floor(voters.length / 2) - 1]?.rtt ?? 0) - quorumRtt);
+	return new Map(rtts.map(({ id, rtt }) => [id, Math.max(0, rtt - excess)]));
 }
 
-export function describeBreakdown(breakdown: Breakdown | null): readonly string[] {
+export function describeBreakdown(breakdown: Breakdown | null, step: Step | undefined): readonly string[] {
 	if (breakdown === null) {
 		return [
 			'The shares of the network and the disk are not available: they need the member list and one leader, at which all puts and gets succeed.',
@@ -77,15 +94,22 @@ export function describeBreakdown(breakdown: Breakdown | null): readonly string[
 	}
 	const parts = { client, network, disk, other };
 	const largest = (['client', 'network', 'disk', 'other'] as const).reduce((a, b) => (parts[b] > parts[a] ? b : a));
-	return [`${start}, disk ${showMs(disk)}, other ${showMs(other)}.`, REMEDIES[largest]];
+	const isDistorted = step !== undefined && hasFallenBehind(step);
+	const remedy = isDistorted ? 'These parts are unreliable, because this machine fell behind. Repeat the run from an idle one.' : REMEDIES[largest];
+	return [`${start}, disk ${showMs(disk)}, other ${showMs(other)}.`, remedy];
 }
 
-/** Suggests automatic tuning only if every voter of a quorate cluster reports the default timeouts. With authentication, only root may read them. */
-export async function suggestTuning(voters: readonly Member[]): Promise<readonly string[]> {
+/**
+ * Suggests automatic tuning if a quorate cluster can fail over, and every voter reports the default timeouts. With authentication, only root may read
+ * them. Releases up to 0.8.0, which lack IDLE_METRIC as etcd does, hold needless elections with `auto`.
+ */
+export async function suggestTuning(voters: readonly Member[], states: readonly MemberState[]): Promise<readonly string[]> {
+	if (voters.length < 3 || !states.every(({ metrics }) => metrics !== null && samplesOf(metrics, IDLE_METRIC).length > 0)) {
+		return [];
+	}
 	const pages = await Promise.all(voters.map(({ link }) => (link === null ? null : pageAt(link, FACTS_PATH))));
 	const options = pages.map((page) => readFacts(page ?? '')?.options);
-	const hasDefaults = options.every((each) => each?.['tuning'] === 'off' && each['election-timeout'] === '1s');
-	return voters.length > 1 && hasDefaults
+	return options.every((each) => each?.['tuning'] === 'off' && each['election-timeout'] === '1s')
 		? ['With --tuning auto on all members, a silent leader is replaced sooner: see docs/how-to/sites.md#set-the-timeouts.']
 		: [];
 }

@@ -5,7 +5,7 @@ const STYLE = `:root{color-scheme:light dark;--ink:#1b1f24;--paper:#fff;--grid:#
 @media(prefers-color-scheme:dark){:root{--ink:#e6e8ea;--paper:#14171a;--grid:#363c42;--c0:#6cb0ff;--c1:#ff9d5c;--c2:#5fd08a;--c3:#c4a7ff;--c4:#facc15;--c5:#f9a8d4;--c6:#a8b0ba}}
 body{font:14px/1.45 system-ui,sans-serif;color:var(--ink);background:var(--paper);margin:0 auto;max-width:1180px;padding:1rem}
 table{border-collapse:collapse;display:block;overflow-x:auto}th,td{padding:.15rem .7rem .15rem 0;text-align:right;border-bottom:1px solid var(--grid);white-space:nowrap}
-th:first-child,td:first-child{text-align:left}.plots{display:flex;flex-wrap:wrap;gap:1rem}svg{width:560px;max-width:100%;height:auto}
+th:first-child,td:first-child{text-align:left}.plots{display:flex;flex-wrap:wrap;align-items:start;gap:1rem;margin-bottom:1rem}svg{width:560px;max-width:100%;height:auto}
 svg text{font-size:11px;fill:currentColor}svg .title{font-weight:600;font-size:12px}.grid{stroke:var(--grid)}.line{fill:none;stroke-width:1.8}
 .d1{stroke-dasharray:6 4}.d2{stroke-dasharray:2 3}.c0{stroke:var(--c0)}.c1{stroke:var(--c1)}.c2{stroke:var(--c2)}
 .c3{stroke:var(--c3)}.c4{stroke:var(--c4)}.c5{stroke:var(--c5)}.c6{stroke:var(--c6)}code{overflow-wrap:anywhere}`;

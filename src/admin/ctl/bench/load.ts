@@ -16,6 +16,8 @@ export interface Pace {
 
 export interface LoadPorts {
 	readonly stop: AbortSignal;
+	/** Ends the run, and aborts `stop`. */
+	readonly fail: (reason: string) => void;
 	readonly onPutError: (error: unknown) => void;
 	readonly onProgress: (milliseconds: number) => void;
 }
@@ -35,7 +37,10 @@ export const LATE_MILLISECONDS = 10;
 const IN_FLIGHT_MAX = 2_000;
 /** A generator that is behind handles responses after this many requests. */
 const BURST_MAX = 8;
+/** The share of the requests that may be slower than the p99. */
 const MISSES_SHARE_MAX = 0.01;
+/** Without this limit, a rate that this machine cannot generate would prolong the run at full speed. */
+const DELAY_SECONDS_MAX = 10;
 
 export class Load {
 	readonly #members: readonly MemberRequests[];
@@ -64,6 +69,9 @@ export class Load {
 		for (const target of shuffledRounds(targets, Math.ceil((rate * milliseconds) / MILLISECONDS_PER_SECOND))) {
 			const due = this.#startedAt + sent * interval;
 			await until(due, sent % BURST_MAX === 0);
+			if (performance.now() - due > DELAY_SECONDS_MAX * MILLISECONDS_PER_SECOND) {
+				this.#ports.fail(`this machine fell more than ${DELAY_SECONDS_MAX} s behind the schedule`);
+			}
 			if (this.#ports.stop.aborted || this.#hasMissed) {
 				break;
 			}
@@ -131,6 +139,11 @@ export class Load {
 		}
 		this.#term = Math.max(this.#term, term);
 	}
+}
+
+/** True if the generator sent enough requests late to affect a p99. */
+export function hasFallenBehind({ generator }: Step): boolean {
+	return generator.late > MISSES_SHARE_MAX * generator.requests;
 }
 
 /** Yields each target once per round. In a fixed order, a get would always follow a put by the same time, which would bias its latency. */

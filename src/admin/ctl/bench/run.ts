@@ -9,7 +9,7 @@ import { showDuration } from '../duration.ts';
 import { ProgressBar } from '../progress-bar.ts';
 import { textOfError } from '../session.ts';
 import { grantLease, historyBytes, isLeaseGone, quotaObstacle, revokeLease, TTL_SECONDS } from './footprint.ts';
-import { Load, type Pace } from './load.ts';
+import { hasFallenBehind, Load, type Pace } from './load.ts';
 import { accessHint, type Member, type MemberState, readStates } from './members.ts';
 import { type Options, RATE_MAX } from './options.ts';
 import { MemberRequests } from './requests.ts';
@@ -42,7 +42,7 @@ export class Run {
 		this.#stop = anySignal([ports.interrupt, this.#failure.signal]);
 	}
 
-	/** Why the cluster ended the run early, or null. */
+	/** Why the run ended early, other than by a signal, or null. */
 	get failure(): string | null {
 		return this.#failure.signal.aborted ? String(this.#failure.signal.reason) : null;
 	}
@@ -115,7 +115,8 @@ export class Run {
 		const limit = `the p99 limit of ${showDuration(limitMilliseconds)}`;
 		if (missesLimit(step, limitMilliseconds)) {
 			const passed = this.steps.at(-2);
-			return passed === undefined ? `The first step missed ${limit}.` : `The highest rate within ${limit} was ${passed.rate} requests/s.`;
+			const verdict = passed === undefined ? `The first step missed ${limit}.` : `The highest rate within ${limit} was ${passed.rate} requests/s.`;
+			return hasFallenBehind(step) ? `${verdict} This machine fell behind in the last step, so the cluster may sustain more.` : verdict;
 		}
 		return obstacle === null ? null : `All steps met ${limit}. No higher rate was tried, because ${obstacle}.`;
 	}
@@ -124,14 +125,15 @@ export class Run {
 		this.#ports.warn(`${activity} for ${showDuration(pace.milliseconds)} at ${pace.rate} requests/s of each kind at each member`);
 		const progress = new ProgressBar((milliseconds) => `${Math.round(milliseconds / MILLISECONDS_PER_SECOND)} s`);
 		progress.total = pace.milliseconds;
+		const fail = (reason: string): void => this.#failure.abort(reason);
 		const onPutError = (error: unknown): void => {
 			if (isLeaseGone(error)) {
-				this.#failure.abort('its lease expired or was revoked');
+				fail('its lease expired or was revoked');
 			} else if (error instanceof RpcError && error.message === CODES.no_space.text) {
-				this.#failure.abort(textOfError(error));
+				fail(textOfError(error));
 			}
 		};
-		const load = new Load(this.#requests, pace, { stop: this.#stop, onPutError, onProgress: (done) => progress.update(done) });
+		const load = new Load(this.#requests, pace, { stop: this.#stop, fail, onPutError, onProgress: (done) => progress.update(done) });
 		return load.run().finally(() => progress.end());
 	}
 

@@ -85,6 +85,11 @@ test('bench: breakdown: a put waits for the fastest majority', () => {
 	assert.deepEqual(breakdownWith({ a: 1, b: 40, c: 3 }, rtts), { put: 50, client: 1, network: 20, disk: 3, other: 26 });
 });
 
+test('bench: breakdown: an RTT metric that exceeds the round trip of the fastest get is not blamed on the network', () => {
+	const rtts = ['b', 'c'].map((id) => `quorate_peer_recent_round_trip_seconds{To="${id}",quantile="0.5"} 0.04`);
+	assert.equal(breakdownWith({ a: 1, b: 1, c: 1 }, rtts)?.network, 10);
+});
+
 test("bench: breakdown: etcd's put also waits for the leader's disk", () => {
 	assert.deepEqual(breakdownWith({ a: 40, b: 1, c: 1 }, []), { put: 50, client: 1, network: 0, disk: 40, other: 9 });
 });
