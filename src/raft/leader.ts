@@ -43,7 +43,7 @@ export function tickLeader(replica: Replica, state: LeaderState): void {
 function hasQuorumContact(replica: Replica, state: LeaderState): boolean {
 	const reached = quorumReached(replica.membership, (slot) => {
 		const progress = state.progress.get(slot);
-		const timeoutTicks = replica.outageTicks * (progress?.isReconnecting === true ? 2 : 1);
+		const timeoutTicks = replica.timing.electionTicks * (progress?.isReconnecting === true ? 2 : 1);
 		return slot === replica.self || progress?.isActive(state.now, timeoutTicks) === true ? 1 : 0;
 	});
 	return reached === 1;

@@ -17,7 +17,7 @@ export function onReceived(replica: Replica, envelope: Envelope): void {
 	if (!isValidEnvelope(envelope, replica.self)) {
 		return;
 	}
-	replica.tuning?.stalls.onMessage(envelope.from, replica.leader);
+	replica.tuning?.stalls.onMessage(envelope.from, replica.state.role === 'leader');
 	if (envelope.term > replica.term && (isFromNonMember(replica, envelope) || !admitHigherTerm(replica, envelope))) {
 		return;
 	}

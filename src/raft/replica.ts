@@ -149,7 +149,7 @@ export class Replica {
 
 	/**
 	 * A member or a disk that has not responded for this long counts as down. It is the configured election timeout, or the tuned one if that is
-	 * longer: a short tuned timeout should only replace a silent leader sooner, and not give up on anything else.
+	 * longer: a short tuned timeout should only replace a leader sooner, and not give up on anything else.
 	 */
 	get outageTicks(): number {
 		return Math.max(this.config.electionTicks, this.timing.electionTicks);

@@ -1,9 +1,8 @@
 /**
- * Remembers that a leader went silent and then turned out to be alive. Such stalls recur, but often minutes apart, when the tuner's measurements of
- * the last seconds have long been forgotten. Without this memory, every stall would cause an election.
+ * Remembers that this member replaced a leader that then turned out to be alive. Such stalls recur, but often minutes apart, when the tuner's
+ * measurements of the last seconds have long been forgotten. Without this memory, every stall would cause an election.
  *
- * A stall ends with the next message from that member, even if it has been replaced by then. Only its successor is sure to receive one at once, so
- * the other members stop waiting when they follow the successor. All times are in ticks.
+ * A gap that caused no election is not remembered: one delayed packet should not slow down the failover for many minutes. All times are in ticks.
  */
 import { NO_MEMBER, type Slot } from '../../base/brand.ts';
 import { ELECTION_MARGIN, GAPS_PER_ELECTION } from '../../base/election-factors.ts';
@@ -15,7 +14,7 @@ const REMEMBERED_TICKS = 90_000;
 /** A member that has just started is slow to read its messages, which says nothing about the leader. */
 const STARTUP_TICKS = 1_000;
 
-/** Returns the gap for which the tuner proposes the configured timeout. A remembered stall never makes a failover slower than without tuning. */
+/** Returns the gap for which the tuner proposes the configured timeout. A longer gap gets no safety factor, so that stalls do not make a failover slower than without tuning. */
 export function stallGapMax(configuredTicks: number): number {
 	return Math.floor(configuredTicks / (GAPS_PER_ELECTION * ELECTION_MARGIN));
 }
@@ -25,7 +24,7 @@ export class LeaderStalls {
 	readonly #configuredTicks: number;
 	readonly #longest = new RecentPeak(REMEMBERED_TICKS);
 	#now = 0;
-	/** The current or former leader whose next message is awaited, and the time of its last one. */
+	/** The leader that this member followed last, until it has responded to this member as leader, and the time of its last heartbeat or append. */
 	#awaited: Slot = NO_MEMBER;
 	#contactAt = 0;
 
@@ -49,17 +48,17 @@ export class LeaderStalls {
 		this.#contactAt = this.#now;
 	}
 
-	/** Called for each message, whatever its term. */
-	onMessage(from: Slot, leader: Slot): void {
-		if (from !== this.#awaited) {
+	/** Called for each message, whatever its term. A replaced leader responds to its successor as soon as it runs again. */
+	onMessage(from: Slot, isLeader: boolean): void {
+		if (!isLeader || from !== this.#awaited) {
 			return;
 		}
 		const gap = this.#now - this.#contactAt;
-		// A shorter gap cannot cause an election. A longer one is an outage: the configured timeout would have replaced the leader too.
+		// A shorter gap was a transfer. A longer one is an outage: the configured timeout would have replaced the leader too.
 		if (gap >= this.#bounds.electionTicksMin && gap < 2 * this.#configuredTicks && this.#contactAt >= STARTUP_TICKS) {
 			this.#longest.record(gap, this.#now);
 		}
-		this.follow(from === leader ? from : NO_MEMBER);
+		this.#awaited = NO_MEMBER;
 	}
 
 	/** A leader whose connection was closed has crashed or restarted. No timeout would have kept it. */

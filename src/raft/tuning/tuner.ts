@@ -155,7 +155,8 @@ export class Tuner {
 		for (const voter of voters) {
 			const times = this.#voters.get(voter);
 			if (times !== undefined) {
-				const forGaps = GAPS_PER_ELECTION * times.gap.at(now);
+				const gap = times.gap.at(now);
+				const forGaps = Math.max(gap, GAPS_PER_ELECTION * Math.min(gap, stallGapMax(this.#default)));
 				const forVote = RTTS_PER_ELECTION * times.rtt.at(now) + FSYNCS_PER_ELECTION * times.fsync.at(now);
 				const isFixed = times.electionTicks === 0 && times.reportedAt > 0;
 				required = Math.max(required, forGaps, forVote, isFixed ? this.#default : 0);

@@ -1,6 +1,7 @@
 /**
  * Checks that a leader lowers the election timeout only as far as the last second's measurements allow: four RTTs, and twice each voter's reported
- * silence and fsync time (raft/tuning/probes.ts). The tuner ignores a few slow probes, so the RTT is the shortest of a voter's recent ones.
+ * silence and fsync time (raft/tuning/probes.ts). A silence counts only once as it nears the configured timeout.
+ * The tuner ignores a few slow probes, so the RTT is the shortest of a voter's recent ones.
  * RTTs are measured with the timestamps of the leader's own timing requests, so that a paused process does
  * not distort them.
  */
@@ -79,10 +80,11 @@ export class TuningIsMeasured extends NoopObserver {
 				const { stamp, silence, fsync } = envelope.message;
 				const rtts = [...(leadership.rtts.get(envelope.from) ?? []), leadership.lastStamp - stamp].slice(-RTTS_KEPT);
 				leadership.rtts.set(envelope.from, rtts);
+				const forSilence = Math.max(silence, Math.min(2 * silence, this.#configured() / TICK_MILLISECONDS / 2));
 				leadership.samples.push({
 					from: envelope.from,
 					at: leadership.lastStamp,
-					needed: Math.max(4 * Math.min(...rtts), 2 * silence, 2 * fsync),
+					needed: Math.max(4 * Math.min(...rtts), forSilence, 2 * fsync),
 				});
 			}
 		} else if (message.kind === 'tuned' && from.role === 'store') {

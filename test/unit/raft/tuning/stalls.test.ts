@@ -90,14 +90,21 @@ test('raft: stalls: a gap right after the start of this member is no stall of th
 	assert.deepEqual(lead(replace(follower(100), 80), 100), []);
 });
 
-test('raft: stalls: a follower reports a stall that ended during its campaign, minutes later', () => {
+test('raft: stalls: a successor reports the stall to the next leader, minutes later', () => {
+	const member = replace(follower(), 25);
+	member.receive(FORMER, 2, { kind: 'heartbeat_reply', read: 0 });
+	member.receive(OTHER, 3, heartbeat(1));
+	follow(member, { leader: OTHER, term: 3, ticks: 5 * MINUTE });
+	assert.equal(reportedGap(member, OTHER, 3), 25);
+});
+
+test('raft: stalls: a gap that caused no election is forgotten within seconds', () => {
 	const member = new LoneMember({ config: { ...CONFIG, preVote: true } });
 	member.step({ kind: 'tuned', electionTicks: 15 });
 	follow(member, { leader: FORMER, term: 1, ticks: 2_000 });
 	member.tick(25);
-	member.receive(FORMER, 1, heartbeat(1));
-	follow(member, { leader: FORMER, term: 1, ticks: 5 * MINUTE });
-	assert.equal(reportedGap(member, FORMER, 1), 25);
+	follow(member, { leader: FORMER, term: 1, ticks: 2_000 });
+	assert.equal(reportedGap(member, FORMER, 1), 10);
 });
 
 test('raft: stalls: after a transfer, the silence of the former leader is no stall', () => {
@@ -107,13 +114,20 @@ test('raft: stalls: after a transfer, the silence of the former leader is no sta
 	assert.equal(reportedGap(member, OTHER, 2), 10);
 });
 
-test('raft: tuning: a leader without replies steps down only after the configured timeout', () => {
+test('raft: tuning: a leader that receives nothing steps down after the tuned timeout', () => {
 	const member = replace(follower(), 200);
-	lead(member, 10);
-	member.tick(99);
-	assert.deepEqual([member.core.status().role, member.core.progress().every(({ isActive }) => isActive)], ['leader', true]);
-	member.tick();
+	member.tick(15);
 	assert.equal(member.core.status().role, 'follower');
+});
+
+test('raft: tuning: a silent follower counts as down only after the configured timeout', () => {
+	const member = replace(follower(), 200);
+	const isFormerActive = () => member.core.progress().find(({ slot }) => slot === FORMER).isActive;
+	lead(member, 10);
+	lead(member, 99, [OTHER]);
+	assert.equal(isFormerActive(), true);
+	lead(member, 1, [OTHER]);
+	assert.equal(isFormerActive(), false);
 });
 
 test('raft: tuning: a learner keeps a silent leader for the configured timeout', () => {

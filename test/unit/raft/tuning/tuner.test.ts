@@ -95,11 +95,11 @@ test('raft: tuner: one step raises the timeout at most fourfold', () => {
 
 test('raft: tuner: heartbeat gaps and fsync latencies at either end count twice', () => {
 	const inputs: readonly ((leader: Leader) => void)[] = [
-		(leader) => leader.receive(A, 0, { silence: 80 }),
-		(leader) => leader.receive(A, 0, { fsync: 80 }),
-		(leader) => leader.tuner.recordOwnFsync(80, leader.now),
+		(leader) => leader.receive(A, 0, { silence: 40 }),
+		(leader) => leader.receive(A, 0, { fsync: 40 }),
+		(leader) => leader.tuner.recordOwnFsync(40, leader.now),
 		(leader) => {
-			leader.tuner.recordSilence(A, 80, leader.now);
+			leader.tuner.recordSilence(A, 40, leader.now);
 			leader.tuner.recordSilence(A, 0, leader.now + 1);
 		},
 	];
@@ -108,8 +108,18 @@ test('raft: tuner: heartbeat gaps and fsync latencies at either end count twice'
 		leader.now = 100;
 		feed(leader);
 		const need = leader.tuner.requiredTicks(VOTERS, leader.now + 1);
-		assert.ok(need >= 160 && need <= 164, `input ${i}: ${need}`);
+		assert.ok(need >= 80 && need <= 84, `input ${i}: ${need}`);
 	}
+});
+
+test('raft: tuner: a gap raises the timeout beyond the configured one only if it is itself longer', () => {
+	const proposalAfter = (silence: number): number | null => {
+		const leader = new Leader();
+		leader.now = 100;
+		leader.receive(A, 0, { silence });
+		return leader.propose();
+	};
+	assert.deepEqual([proposalAfter(90), proposalAfter(160)], [null, 200]);
 });
 
 test('raft: tuner: an outage of a voter does not count as latency', () => {
