@@ -180,4 +180,7 @@ async function sizes(context: Context): Promise<void> {
 		return { figures: { ...figures, ...memoryOf(member), ...(await measureRestart(member, 'SIGTERM')).figures } };
 	});
 	report.judgeMedian({ step, figure: 'ready', to: null }, { atMost: 3 });
+	await onBoth(context, 'the same in txns of 100 puts', 1, ({ member }) =>
+		measureFill(member, keys * versions, () => fillManyKeys(member.clientUrl, { ...FEW, keys, versions })),
+	);
 }
