@@ -1,10 +1,11 @@
 /**
  * Compares the figures of `quorate bench` with independent ones: those of etcd's Go client, which sends the same requests at the same rate during the
- * same time, and the delays that the test injects. It needs a quiet machine. With QUORATE_TEST_SERVER=etcd, it measures etcd.
+ * same time, and the delays that the test injects. It needs a quiet machine. With QUORATE_TEST_SERVER=etcd, it measures etcd, but
+ * the last test then fails, because the fsync delay does not reach a Go program.
  */
 // Needs: root
 import assert from 'node:assert/strict';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import type { RequestName } from '../../../src/admin/ctl/bench/result.ts';
 import { resultOf, rowAt, runBench, startBench } from '../../support/clients/quorate-bench.ts';
 import { delay } from '../../support/eventually.ts';
@@ -17,7 +18,7 @@ import { DiskFaults } from '../../support/storage/disk-faults.ts';
 /** The cluster and all clients share the cores of one machine. */
 const RATE = 10;
 const SECONDS = 40;
-const PAUSE_RATE = 50;
+const PAUSE_RATE = 20;
 const KEYS = { prefix: '/go/', keys: 1, valueBytes: 256 };
 const PAUSE_MS = 500;
 const FSYNC_MS = 30;
@@ -32,7 +33,7 @@ const GO_FIGURES = {
 const GO_MODES = Object.keys(GO_FIGURES) as (keyof typeof GO_FIGURES)[];
 
 /** Returns the medians that differ by more than 10 % and by more than 0.3 ms. */
-async function disagreements(t: TestContext, cluster: Cluster): Promise<readonly string[]> {
+async function disagreements(cluster: Cluster, roundTrip: number): Promise<readonly string[]> {
 	const [leader, follower] = [await cluster.leader(), await cluster.follower()];
 	const loads = [leader, follower]
 		.flatMap((member) => GO_MODES.map((mode) => ({ member, mode })))
@@ -54,7 +55,7 @@ async function disagreements(t: TestContext, cluster: Cluster): Promise<readonly
 			Object.entries(GO_FIGURES[mode](results[i])).flatMap(([request, go]) => {
 				const own = rowAt(result, member.name, request as RequestName).p50 ?? Number.NaN;
 				const line = `${request} at ${member === leader ? 'the leader' : 'a follower'}: ${own.toFixed(2)} ms, Go ${go.toFixed(2)} ms`;
-				t.diagnostic(line);
+				console.log(`figure: ${roundTrip} ms RTT, ${line}`);
 				return Math.abs(own - go) <= Math.max(0.1 * go, 0.3) ? [] : [line];
 			}),
 		);
@@ -66,14 +67,14 @@ async function disagreements(t: TestContext, cluster: Cluster): Promise<readonly
 }
 
 for (const roundTrip of [2, 20]) {
-	test(`bench: accuracy: at ${roundTrip} ms RTT, the medians agree with those of etcd's Go client`, (t) =>
+	test(`bench: accuracy: at ${roundTrip} ms RTT, the medians agree with those of etcd's Go client`, () =>
 		withShapedCluster(3, { flags: FLAGS }, async (cluster, network) => {
 			await network.shape({ roundTrip });
-			assert.deepEqual(await disagreements(t, cluster), []);
+			assert.deepEqual(await disagreements(cluster, roundTrip), []);
 		}));
 }
 
-test('bench: accuracy: a pause of the leader appears in the maximum at every member', (t) =>
+test('bench: accuracy: a pause of the leader appears in the maximum at every member', () =>
 	withShapedCluster(3, { flags: FLAGS }, async (cluster, network) => {
 		await network.shape({ roundTrip: 2 });
 		const leader = await cluster.leader();
@@ -84,12 +85,12 @@ test('bench: accuracy: a pause of the leader appears in the maximum at every mem
 		leader.resume();
 		const result = resultOf(await bench.ended);
 		const maxima = cluster.members.map(({ name }) => rowAt(result, name, 'put').max ?? Number.NaN);
-		t.diagnostic(`slowest puts: ${maxima.join(', ')} ms`);
+		console.log(`figure: slowest puts: ${maxima.join(', ')} ms`);
 		// Two puts at a member are at most two periods apart.
 		assert.ok(Math.min(...maxima) >= PAUSE_MS - 2_000 / PAUSE_RATE, `${maxima}`);
 	}));
 
-test('bench: accuracy: the shares of the network and the disk match an injected RTT and fsync delay', async (t) => {
+test('bench: accuracy: the shares of the network and the disk match an injected RTT and fsync delay', async () => {
 	const disks: DiskFaults[] = [];
 	const customize = async (addresses: MemberAddresses) => {
 		disks.push(new DiskFaults(addresses.dataDir));
@@ -98,7 +99,7 @@ test('bench: accuracy: the shares of the network and the disk match an injected 
 	await withShapedCluster(3, { customize }, async (cluster, network) => {
 		const measure = async () => {
 			const { breakdown, notes } = resultOf(await runBench(cluster.members[0].clientUrl, ['--rate=4', '--duration=10s']));
-			t.diagnostic(notes.join(' '));
+			console.log(`figure: ${JSON.stringify(breakdown)}`);
 			return { network: breakdown?.network ?? Number.NaN, disk: breakdown?.disk ?? Number.NaN, notes: notes.join(' ') };
 		};
 		await network.shape({ roundTrip: 20 });
@@ -107,7 +108,8 @@ test('bench: accuracy: the shares of the network and the disk match an injected 
 			disk.begin({ kind: 'delay', calls: ['flush'], argument: FSYNC_MS });
 		}
 		const slow = await measure();
-		assert.ok([far, slow].every((each) => Math.abs(each.network - 20) <= 2) && Math.abs(slow.disk - far.disk - FSYNC_MS) <= 0.1 * FSYNC_MS);
+		assert.ok(Math.abs(far.network - 20) <= 2 && Math.abs(slow.network - 20) <= 2, `network: ${far.network} and ${slow.network} ms`);
+		assert.ok(Math.abs(slow.disk - far.disk - FSYNC_MS) <= 0.1 * FSYNC_MS, `disk: ${far.disk} and ${slow.disk} ms`);
 		assert.match(far.notes, /largest part is the network/);
 		assert.match(slow.notes, /largest part is the disk/);
 	});

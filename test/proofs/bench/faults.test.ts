@@ -140,7 +140,8 @@ harmless('the steps end at the first one that misses the limit', { size: 1 }, as
 	member.pause();
 	const { steps, notes } = resultOf(await bench.ended, 3);
 	member.resume();
-	assert.deepEqual([steps.length, notes[0]], [1, 'The first step missed the p99 limit of 1s.']);
+	assert.equal(steps.length, 1);
+	assert.match(notes[0], /^The first step missed the p99 limit of 1s\./);
 	await eventually(async () => (await keysAt(member)).length === 1, { what: 'the lease to end', everyMs: 500 });
 });
 

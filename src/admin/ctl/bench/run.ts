@@ -23,6 +23,8 @@ export interface RunPorts {
 
 /** Lets the watchers start, and the JIT compile the request path. */
 const WARM_UP_MILLISECONDS = 2_000;
+/** A delay of the generator below this share of the limit does not explain a missed step. */
+const DELAY_SHARE_MIN = 0.25;
 
 export class Run {
 	readonly steps: Step[] = [];
@@ -116,7 +118,8 @@ export class Run {
 		if (missesLimit(step, limitMilliseconds)) {
 			const passed = this.steps.at(-2);
 			const verdict = passed === undefined ? `The first step missed ${limit}.` : `The highest rate within ${limit} was ${passed.rate} requests/s.`;
-			return hasFallenBehind(step) ? `${verdict} This machine fell behind in the last step, so the cluster may sustain more.` : verdict;
+			const isOwnFault = hasFallenBehind(step) && step.generator.delayMax > DELAY_SHARE_MIN * limitMilliseconds;
+			return isOwnFault ? `${verdict} This machine fell behind in the last step, so the cluster may sustain more.` : verdict;
 		}
 		return obstacle === null ? null : `All steps met ${limit}. No higher rate was tried, because ${obstacle}.`;
 	}
