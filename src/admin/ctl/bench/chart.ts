@@ -2,7 +2,7 @@
 import { escapeControls, truncateTo } from '../display-bytes.ts';
 import { htmlPage, htmlTable } from './html-page.ts';
 import { headingsOf, labelOf, tablesOf } from './report.ts';
-import { REQUEST_NAMES, REQUESTS, type RequestName, type Result, type Row, rowOf } from './result.ts';
+import { PAGE_TITLE, REQUEST_NAMES, REQUESTS, type RequestName, type Result, type Row, rowOf } from './result.ts';
 import { type Axis, drawPlot, escapeText, evenTicks, logarithmicTicks, type PlotLine, type Point } from './svg-plot.ts';
 
 const PERCENTILES = ['p50', 'p90', 'p99', 'max'] as const;
@@ -35,7 +35,7 @@ export function chartPage(result: Result, earlier: Result | null): string {
 ${paragraphs([...headingsOf(result, earlier), ...result.notes])}
 <div class="plots">${plots.join('\n')}</div>
 ${tablesOf(result, earlier).map(htmlTable).join('<br>\n')}`;
-	return htmlPage({ title: `quorate bench ${result.startedAt}`, body });
+	return htmlPage({ title: `${PAGE_TITLE} ${result.startedAt}`, body });
 }
 
 /** The lines of the earlier run are dashed. */

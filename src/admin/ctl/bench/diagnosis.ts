@@ -26,7 +26,7 @@ const REMEDIES = {
 	network: 'The largest part is the network. It would help to place the leader and a majority of the voters closer together.',
 	disk: 'The largest part is the disk. It would help to give the WAL a faster disk, or one of its own (--wal-dir).',
 	other:
-		'The largest part is processing and queueing, so a faster network or disk would help little. Check the CPU of the members and of this machine.',
+		'The largest part is what the usual RTT and fsync do not explain. Check the CPU of the members and of this machine, and the links for packet loss and jitter.',
 };
 
 export function productOf(states: readonly MemberState[]): Result['product'] {

@@ -1,6 +1,6 @@
 /** Reads and checks the options of `bench`, including its files, before the first request is sent. */
 import { randomBytes } from 'node:crypto';
-import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { MILLISECONDS_PER_HOUR, MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { reasonOf } from '../../../base/reason.ts';
@@ -8,7 +8,7 @@ import { type Context, EXIT, Failure, noArguments } from '../command.ts';
 import { showDuration } from '../duration.ts';
 import { numberBetween, wantsJson } from '../extras/arguments.ts';
 import type { FlagValues } from '../flag-values.ts';
-import { parseResult, type Result } from './result.ts';
+import { PAGE_TITLE, parseResult, type Result } from './result.ts';
 
 export interface Options {
 	readonly rate: number;
@@ -78,7 +78,7 @@ function outputOf(flags: FlagValues, id: string): string {
 	const name = `quorate-bench-${new Date().toISOString().slice(0, 19).replaceAll(':', '')}-${id.slice(0, 4)}`;
 	const isFolder = given === '' || given.endsWith('/') || (existsSync(given) && statSync(given).isDirectory());
 	const output = isFolder ? resolve(given, name) : resolve(given.replace(/\.(json|html)$/, ''));
-	if (resolve(flags.text('compare')) === `${output}.json`) {
+	if (flags.isGiven('compare') && existsSync(`${output}.json`) && realpathSync(flags.text('compare')) === realpathSync(`${output}.json`)) {
 		throw new Failure(EXIT.badArguments, `--output=${given}: must differ from --compare, whose file it would overwrite`);
 	}
 	try {
@@ -86,5 +86,20 @@ function outputOf(flags: FlagValues, id: string): string {
 	} catch (error) {
 		throw new Failure(EXIT.badArguments, `--output=${given || '.'}: must be in a writable directory: ${reasonOf(error)}`);
 	}
+	const foreign = [`${output}.json`, `${output}.html`].find((path) => existsSync(path) && !isOwnOutput(path));
+	if (foreign !== undefined) {
+		throw new Failure(EXIT.badArguments, `--output=${given}: would overwrite ${foreign}, which is not a writable result of quorate bench`);
+	}
 	return output;
+}
+
+function isOwnOutput(path: string): boolean {
+	try {
+		accessSync(path, constants.W_OK);
+		const stats = statSync(path);
+		const text = stats.isFile() && stats.size <= EARLIER_BYTES_MAX ? readFileSync(path, 'utf8') : '';
+		return parseResult(text) !== null || text.includes(`<title>${PAGE_TITLE} `);
+	} catch {
+		return false;
+	}
 }

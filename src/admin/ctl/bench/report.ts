@@ -27,7 +27,9 @@ export function headingsOf(result: Result, earlier: Result | null): readonly str
 		return [`${describe(result)} Latencies in ms.`];
 	}
 	const isSameLoad = earlier.valueBytes === result.valueBytes && earlier.steps[0]?.rate === result.steps[0]?.rate;
-	return [`${describe(result)} Latencies in ms.`, `Earlier: ${describe(earlier)}${isSameLoad ? '' : ' The loads differ.'}`];
+	const disturbances = earlier.steps.slice(0, 1).flatMap((step) => disturbancesOf(step, earlier.members));
+	const before = [`${describe(earlier)}${isSameLoad ? '' : ' The loads differ.'}`, ...disturbances];
+	return [`${describe(result)} Latencies in ms.`, ...before.map((line) => `Earlier: ${line}`)];
 }
 
 export function tablesOf(result: Result, earlier: Result | null): readonly Table[] {

@@ -8,7 +8,7 @@ import { renew } from '../keep-alive.ts';
 import { KV } from '../methods.ts';
 import { rawBytes } from '../raw-text.ts';
 import { ResumableWatch } from '../resumable-watch.ts';
-import { callOnce, type Link } from './members.ts';
+import { accessHint, callOnce, type Link } from './members.ts';
 import { type Options, TIMEOUT_MILLISECONDS_MAX } from './options.ts';
 import type { RequestName } from './result.ts';
 
@@ -51,7 +51,7 @@ export class MemberRequests {
 		await Promise.all(
 			SENT_REQUESTS.map((name) =>
 				this.send(name).response.catch((error: unknown) => {
-					const isRefused = isFromLearner(error) || (error instanceof RpcError && error.code === GRPC.permissionDenied);
+					const isRefused = isFromLearner(error) || accessHint(error) !== '';
 					return isRefused ? this.refusals.set(name, error) : null;
 				}),
 			),

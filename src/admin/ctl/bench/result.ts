@@ -77,6 +77,9 @@ export interface Breakdown {
 	readonly other: number | null;
 }
 
+/** How the title of the page with the charts begins. */
+export const PAGE_TITLE = 'quorate bench';
+
 type Check = (value: unknown) => boolean;
 
 const isText: Check = (value) => typeof value === 'string';
@@ -94,16 +97,19 @@ function objectOf(fields: Readonly<Record<string, Check>>): Check {
 
 const isRow = objectOf({
 	member: isText,
+	firstError: (value) => value === null || isText(value),
 	request: (value) => REQUEST_NAMES.some((name) => name === value),
 	...{ failed: isAmount, unanswered: isAmount, p50: isLatency, p90: isLatency, p99: isLatency, max: isLatency, maxBySecond: listOf(isLatency) },
 });
+
+const isGenerator = objectOf({ requests: isAmount, late: isAmount, delayMax: isAmount });
 
 /** Checks the fields that a comparison shows. */
 const isResult = objectOf({
 	format: (value) => value === RESULT_FORMAT,
 	...{ startedAt: isText, product: isText, valueBytes: isAmount },
 	members: listOf(objectOf({ id: isText, name: isText, role: isText })),
-	steps: listOf(objectOf({ rate: isAmount, seconds: isAmount, rows: listOf(isRow) })),
+	steps: listOf(objectOf({ rate: isAmount, seconds: isAmount, rows: listOf(isRow), elections: listOf(isAmount), generator: isGenerator })),
 });
 
 /** Returns null if the text is not a result with at least one step. */

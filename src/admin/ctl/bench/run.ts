@@ -56,7 +56,10 @@ export class Run {
 		const next = this.#historyOf({ rate, milliseconds: milliseconds + WARM_UP_MILLISECONDS });
 		const obstacle = quotaObstacle(states, { written: 0, next });
 		if (obstacle !== null) {
-			throw new Failure(EXIT.error, `nothing was written, because ${obstacle}; lower --rate, --duration or --value-size, or free up space`);
+			throw new Failure(
+				EXIT.error,
+				`nothing was written, because ${obstacle}; lower --rate, --duration or --value-size, or free up a store that is nearly full`,
+			);
 		}
 		const sessions = links.map(({ session }) => session);
 		const lease = await grantLease(sessions);
@@ -117,8 +120,12 @@ export class Run {
 		const limit = `the p99 limit of ${showDuration(limitMilliseconds)}`;
 		if (missesLimit(step, limitMilliseconds)) {
 			const passed = this.steps.at(-2);
-			const verdict = passed === undefined ? `The first step missed ${limit}.` : `The highest rate within ${limit} was ${passed.rate} requests/s.`;
-			const isOwnFault = hasFallenBehind(step) && step.generator.delayMax > DELAY_SHARE_MIN * limitMilliseconds;
+			const verdict =
+				passed === undefined
+					? `The first step missed ${limit}.`
+					: `The highest rate within ${limit} was ${passed.rate} requests/s of each kind at each member.`;
+			const hasErrors = step.rows.some(({ max }) => max === null);
+			const isOwnFault = !hasErrors && hasFallenBehind(step) && step.generator.delayMax > DELAY_SHARE_MIN * limitMilliseconds;
 			return isOwnFault ? `${verdict} This machine fell behind in the last step, so the cluster may sustain more.` : verdict;
 		}
 		return obstacle === null ? null : `All steps met ${limit}. No higher rate was tried, because ${obstacle}.`;

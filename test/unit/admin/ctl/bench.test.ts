@@ -1,6 +1,6 @@
 /** The parts of `quorate bench` that need no cluster: statistics, the quota rule, the breakdown, options, and the output. */
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
@@ -124,7 +124,12 @@ test('bench: an earlier result is rejected if it is truncated, or if a field has
 test('bench: options: an error names the option, its value and the rule', async () => {
 	const earlier = join(makeTempDirectory('bench'), 'earlier.json');
 	writeFileSync(earlier, JSON.stringify(resultWith(['a'], 1)));
+	const [link, foreign] = [`${earlier}.link`, `${earlier}.package`];
+	symlinkSync(earlier, link);
+	writeFileSync(`${foreign}.json`, '{}');
 	const cases = [
+		[[`--compare=${link}`, `--output=${earlier}`], `--output=${earlier}: must differ from --compare`],
+		[[`--output=${foreign}`], `--output=${foreign}: would overwrite ${foreign}.json`],
 		[['--rate=0'], '--rate=0: must be an integer from 1 to 10000'],
 		[['--duration=-2s'], '--duration=-2s: must be from 1s to 1h0m0s'],
 		[['--step-until=0'], '--step-until=0s: must be from 1ms to 10s'],
@@ -142,4 +147,10 @@ test('bench: options: an error names the option, its value and the rule', async 
 
 test('bench: the abbreviation b still means backup', () => {
 	assert.equal(findSubcommand(ROOT.commands ?? [], 'b')?.name, 'backup');
+});
+
+test('bench: a comparison shows what disturbed the earlier run', () => {
+	const earlier = resultWith(['a'], 1);
+	const disturbed = { ...earlier, steps: earlier.steps.map((step) => ({ ...step, elections: [0.5] })) };
+	assert.ok(reportLines(resultWith(['a'], 1), disturbed).includes('Earlier: At 1 requests/s, a leader was elected after 0.5 s.'));
 });
