@@ -4,6 +4,7 @@ import { median } from '../../test/support/median.ts';
 import { type Link, NO_DELAY } from '../../test/support/network/link-delay.ts';
 import type { Layout } from '../harness/cluster.ts';
 import type { BenchMember } from '../harness/member.ts';
+import { secondsOf } from '../harness/session.ts';
 import { atLeast, atMost, audit, countOf, merged, pauses, type Recording, type Report, type Span } from './evaluate.ts';
 import { type Case, type Context, type Evaluate, hold, type Load, now, TIMEOUT_SECONDS, type Trial, withTrial } from './trial.ts';
 
@@ -71,19 +72,22 @@ function linkOf({ rtt }: Context): Link {
 function measure(context: Context, fault: Fault, layout: Layout): Promise<Evaluate> {
 	return withTrial(context, { ...(context.rtt > 0 && { link: () => linkOf(context) }), ...layout, members: 3 }, async (trial) => {
 		await loadFollowers(trial, mixedLoad);
-		await trial.untilTuned(context);
+		const warmUpSeconds = await secondsOf(() => trial.untilTuned(context));
+		const firstTimeout = await trial.electionTimeout();
 		const failovers: Failover[] = [];
 		for (let round = 0; round < context.kills; round++) {
 			context.showProgress(round / context.kills);
 			failovers.push(await failOver(trial, fault, mixedLoad));
 		}
+		const tuning = { 'election timeout ms: first, last': [firstTimeout, await trial.electionTimeout()], 'wait for the tuner s': warmUpSeconds };
+		const figures = Number.isNaN(firstTimeout) ? {} : tuning;
 		const recording = await trial.finish();
 		const { operations } = recording;
 		const verdicts = [
 			atLeast('successful reads', countOf(operations, 'get', 'succeeded'), 1),
 			atMost('failed writes', countOf(operations, 'put', 'failed'), 0),
 		];
-		return () => merged(describeFailovers(recording, failovers), audit(recording), { figures: {}, verdicts });
+		return () => merged(describeFailovers(recording, failovers), audit(recording), { figures, verdicts });
 	});
 }
 

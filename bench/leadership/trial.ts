@@ -1,6 +1,7 @@
 /** A trial is one cluster under the recorded load of the stock Go client. This file also defines what a leadership case consists of. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
+import { TUNED_ELECTION_MILLISECONDS_MIN } from '../../src/config/ticks.ts';
 import { fetchMetrics, figure } from '../../test/support/clients/metrics-text.ts';
 import { eventually } from '../../test/support/eventually.ts';
 import type { Driver, Route } from '../../test/support/loads/driver.ts';
@@ -45,7 +46,7 @@ export interface Load {
 }
 
 const CLIENTS = 20;
-const TUNING_SECONDS = 45;
+const TUNING_SECONDS_MAX = 120;
 /** Longer than the request timeout of both servers, so that a failure is the server's. */
 export const TIMEOUT_SECONDS = 20;
 
@@ -90,10 +91,11 @@ export class Trial {
 		return options.system === 'etcd' ? Number.NaN : 1_000 * figure(await fetchMetrics(clientUrl), 'quorate_tuning_election_timeout_seconds');
 	}
 
-	/** With --tuning=auto, a new cluster starts with the default timeout, and lowers it in steps. */
+	/** With --tuning=auto, a new cluster starts with the default timeout, and lowers it in steps. A busy machine may never reach the shortest one. */
 	async untilTuned({ system, flags }: Context): Promise<void> {
-		if (system !== 'etcd' && /--tuning[= ]auto/.test(flags)) {
-			await hold(TUNING_SECONDS);
+		const secondsMax = system !== 'etcd' && /--tuning[= ]auto/.test(flags) ? TUNING_SECONDS_MAX : 0;
+		for (let second = 0; second < secondsMax && (await this.electionTimeout()) > TUNED_ELECTION_MILLISECONDS_MIN; second++) {
+			await hold(1);
 		}
 	}
 
