@@ -27,6 +27,7 @@ export const PROGRAMS: Readonly<Record<string, NeededProgram>> = {
 	nft: { program: 'nft', arguments: ['--version'], package: 'nftables' },
 	openssl: { program: 'openssl', arguments: ['version'], package: 'openssl' },
 	python3: { program: 'python3', arguments: ['--version'], package: 'python3' },
+	spin: { program: 'spin', arguments: ['-V'], package: 'spin' },
 	chromium: { program: '/usr/bin/chromium', arguments: ['--version'], package: 'chromium' },
 	promtool: { program: 'promtool', arguments: ['--version'], package: 'prometheus' },
 	'python3-etcd': { program: '/usr/bin/python3', arguments: ['-c', 'import etcd'], package: 'python3-etcd' },

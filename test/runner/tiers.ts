@@ -8,7 +8,7 @@ import type { Group } from './run-files.ts';
 
 const UNIT_SUITES = ['paper', 'transcripts', 'robustness', 'unit'];
 /** In run order: first the suites that find the most in the least time, then the slow ones, and last the fastest, so that all cores finish together. */
-const SUITES = ['tidy', 'types', 'sim', 'drills', 'cluster', 'clients', 'crash', 'compat', ...UNIT_SUITES];
+const SUITES = ['tidy', 'types', 'sim', 'models', 'drills', 'cluster', 'clients', 'crash', 'compat', ...UNIT_SUITES];
 /** The unit tier leaves to `npm test` the randomized searches, and the tests with whole stores, backups, packages, peer links or other programs. */
 const SLOW_UNITS =
 	/\.property\.|\/(random-cluster|simulation|log-model|recovery|snapshot)\.test|\/(storage\/(lmdb|store|etcd)|backups|peers|packaging)\//;

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { Plugin } from 'esbuild';
 import { bundle } from '../support/processes/bundle.ts';
-import type { PlantedBug } from './canaries/bug.ts';
+import type { Patch, PlantedBug } from './canaries/bug.ts';
 import { patchSource } from './canaries/patch.ts';
 
 let withoutBug: Promise<string> | null = null;
@@ -16,7 +16,7 @@ export function bundleChild(planted: PlantedBug | null): Promise<string> {
 	return withoutBug;
 }
 
-function plant(planted: PlantedBug): Plugin {
+export function plant(planted: Patch): Plugin {
 	const filter = new RegExp(`/${planted.file.replaceAll('.', '\\.')}$`);
 	return {
 		name: `plant ${planted.name}`,

@@ -23,6 +23,13 @@ export const SIMULATION: ProveGroup = {
 			environment: { SIM_SEARCH: '1' },
 			release: { minutes: 31.4, isOptional: true },
 		},
+		models: {
+			shows:
+				'spin searches the models of promises, reads, membership changes and the store completely, and finds a counterexample without each condition',
+			files: ['test/models/*.test.ts'],
+			environment: {},
+			release: { minutes: 12, isOptional: true },
+		},
 		'raft-coverage': {
 			shows: 'transcripts, paper tests and the simulator together cover at least 95 % of the lines of src/raft; lists the uncovered lines',
 			files: ['test/coverage/raft-coverage.test.ts'],

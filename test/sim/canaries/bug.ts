@@ -1,11 +1,14 @@
 /** Types that describe planted bugs. The bugs are listed in planted.ts and the planted-*.ts files. */
 import type { FocusName } from './focus.ts';
 
-export interface PlantedBug extends Bug {
+export interface Patch {
+	readonly name: string;
 	readonly file: string;
 	readonly find: string;
 	readonly replace: string;
 }
+
+export interface PlantedBug extends Bug, Patch {}
 
 /** A bug that is injected by one of the simulator's ports (ports.ts) rather than by patching the product. */
 export interface PortBug extends Bug {

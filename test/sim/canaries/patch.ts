@@ -1,8 +1,8 @@
 /** Applies a planted bug to the text of its source file. */
-import type { PlantedBug } from './bug.ts';
+import type { Patch } from './bug.ts';
 
 /** Any whitespace matches any other, so that a change of indentation does not affect a canary. */
-export function patchSource(text: string, { name, file, find, replace }: PlantedBug): string {
+export function patchSource(text: string, { name, file, find, replace }: Patch): string {
 	const words = find.trim().split(/\s+/);
 	const parts = text.split(new RegExp(words.map((word) => RegExp.escape(word)).join('\\s+')));
 	if (parts.length !== 2) {
