@@ -61,7 +61,8 @@ function nextPromise(replica: Replica, state: LeaderState, { member, progress, p
 	// must not fall an RTT behind a member that has a promise, because clients alternate between members.
 	const isWanted = progress.hasWatchers || progress.awaited > known || state.promisedUpTo > known;
 	const isResponsive = progress.state.mode === 'replicate' && progress.isActive(state.now, SILENT_HEARTBEATS * replica.timing.heartbeatTicks);
-	// A member that applied its own removal would exit, although the leader may still need its acknowledgment.
+	// A member that applied its own removal would exit, although the leader may still need its acknowledgment. The leader would also
+	// forget that member's promises when it applies the removal, so a read could miss an entry that the member has committed.
 	const isChanging = replica.membershipUpTo > log.applied;
 	const isAccessChanging = replica.accessUpTo > progress.commitSent;
 	if (!isWanted || !isResponsive || sent <= known || isChanging || isAccessChanging || !replica.takingPromises.has(member)) {

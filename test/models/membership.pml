@@ -11,9 +11,9 @@
  * Properties: those of promises.pml and reads.pml.
  */
 #define MEMBERS 4
-#define OLD 7
-#define BOTH 15
-#define NEW 13
+#define OLD (bit(0) | bit(1) | bit(2))
+#define NEW (bit(0) | bit(2) | bit(3))
+#define BOTH (OLD | NEW)
 #ifdef REPLACEMENT
 #define voters(c) ((c) == 0 -> OLD : NEW)
 #define outgoing(c) ((c) == 1 -> OLD : 0)
@@ -23,9 +23,8 @@
 #endif
 #define members(c) ((c) < 2 -> BOTH : NEW)
 
-/* The other models cover slow disks and promises. A leader promises nothing while it has an unapplied change. */
+/* The other models cover slow disks. -DNO_PROMISES and -DNO_READS make room for a second term, and shorten a search. */
 #define FAST_DISKS
-#define NO_PROMISES
 
 mtype = { oneChangeAtATime };
 

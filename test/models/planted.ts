@@ -27,6 +27,12 @@ export const PATCHES: Readonly<Record<string, Patch>> = {
 		find: 'replica.state = state;',
 		replace: 'replica.state = Object.assign(state, { promised: replica.state.promised ?? 0 });',
 	},
+	matchOfOwnTerm: {
+		name: 'heartbeat-acknowledges-a-stale-entry',
+		file: 'src/raft/replica.ts',
+		find: 'return this.log.matches(this.log.persisted, this.term) ?',
+		replace: 'return true ?',
+	},
 	checkpointAfterFsync: {
 		name: 'checkpoint-ahead-of-the-wal',
 		file: 'src/raft/core.ts',
@@ -42,10 +48,12 @@ export const PATCHES: Readonly<Record<string, Patch>> = {
 	readAfterOwnCommit: ofSimulator('read-before-own-commit'),
 	boundCoversPromises: ofSimulator('read-index-ignores-promises'),
 	roundAwaitsReports: ofSimulator('one-report-ends-round'),
+	roundNeedsQuorum: ofSimulator('read-without-a-round'),
 	witnessInTerm: ofSimulator('witness-in-another-term'),
 	witnessAfterBegin: ofSimulator('witness-from-before-the-read'),
 	witnessIsVoter: ofSimulator('learner-is-witness'),
 	offerInSameConfig: ofSimulator('witnesses-of-stale-configuration'),
+	noPromiseDuringChange: ofSimulator('promise-during-membership-change'),
 	oneChangeAtATime: ofSimulator('second-change-while-one-is-pending'),
 	commitWithChange: {
 		name: 'commit-index-not-in-the-wal',

@@ -5,7 +5,7 @@
  * Property: an acknowledged write is never lost or replaced (commitTo in raft.pml).
  */
 
-mtype = { promiseAfterLeaderFsync, commitAfterOwnFsync, promisedEntryOfTerm, promiseEndsWithTerm };
+mtype = { promiseAfterLeaderFsync, commitAfterOwnFsync, promisedEntryOfTerm, promiseEndsWithTerm, noPromiseDuringChange };
 mtype = { followerCommitsFirst, followerCommitsAfterLeaderHasGone };
 
 #include "raft.pml"
@@ -16,7 +16,8 @@ inline promise(recipient) {
 	findHolders(n);
 	holders = holders | bit(recipient) | (WITHOUT == promiseAfterLeaderFsync -> bit(m) : 0);
 	if
-	:: recipient != m && has(members(config[m]), recipient) && n <= last && isQuorum(holders, config[m]) ->
+	:: recipient != m && has(members(config[m]), recipient) && n <= last && isQuorum(holders, config[m]) &&
+	   needs(noPromiseDuringChange, config[m] == changesIn(log[m])) ->
 		now.promised[recipient] = n
 	:: else
 	fi

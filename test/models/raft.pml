@@ -18,7 +18,7 @@ mtype = { nothing };
 #define needs(name, condition) (WITHOUT == name || (condition))
 #define shows(name, condition) isGoalUnreached = !(GOAL == name && (condition)); assert(isGoalUnreached)
 
-mtype = { voteAfterFsync, ackAfterFsync, campaignAfterApply, commitWithChange, jointQuorum };
+mtype = { voteAfterFsync, ackAfterFsync, matchOfOwnTerm, campaignAfterApply, commitWithChange, jointQuorum };
 
 /* A follower's commit index affects only what it applies. A model in which followers apply nothing does not store it. */
 #ifndef FOLLOWERS_APPLY
@@ -109,7 +109,7 @@ hidden byte isAcknowledgedWriteKept, isGoalUnreached;
 #define last length(log[m])
 
 /* Replica.durableMatch */
-#define durableMatch (termAt(log[m], persisted[m]) == term[m] -> persisted[m] : 0)
+#define durableMatch (needs(matchOfOwnTerm, termAt(log[m], persisted[m]) == term[m]) -> persisted[m] : 0)
 
 /* ---- Helpers ---- */
 
@@ -205,7 +205,7 @@ inline campaign(index) {
 
 /* ---- Steps ---- */
 
-/* This process comes first, and has the ID 0. The IDs of each later kind of process still cover every member once. */
+/* Each later kind of process gets MEMBERS consecutive IDs. Modulo MEMBERS, they name every member once. */
 init {
 	d_step { terms[1].phase = leading; terms[1].hadLeader = true }
 }
@@ -246,12 +246,16 @@ end:
 	}
 
 	/* proposals.ts: append. The entry is sent before the leader's own fsync. */
+#ifdef ONE_WRITE
+	:: d_step { isLeader && last == 0 -> appendAsLeader(0) }
+#else
 	:: d_step { isLeader && last < ENTRIES -> appendAsLeader(0) }
+#endif
 
 	/* follower.ts: onAppendRequest, with the first entry that this member lacks. */
 	:: d_step {
 		isFollower && !agree(log[m], now.sentLog, length(now.sentLog)) ->
-		n = 1 + agree(log[m], now.sentLog, 1) + agree(log[m], now.sentLog, 2);
+		n = 1 + agree(log[m], now.sentLog, 1) + agree(log[m], now.sentLog, 2);  /* The first index that differs. */
 		isAcknowledgedWriteKept = n > commit[m];
 		assert(isAcknowledgedWriteKept);
 		log[m] = prefix(now.sentLog, n);
@@ -280,6 +284,12 @@ end:
 		isFollower && now.phase == leading && now.match[m] < last && agree(log[m], now.sentLog, now.match[m] + 1) &&
 		needs(ackAfterFsync, now.match[m] < persisted[m] && walTerm[m] == term[m]) ->
 		now.match[m]++
+	}
+
+	/* follower.ts: onHeartbeat. The reply is an acknowledgment too, although no append has compared the logs. */
+	:: d_step {
+		isFollower && now.phase == leading && now.match[m] < durableMatch && durableMatch <= length(now.sentLog) ->
+		now.match[m] = durableMatch
 	}
 
 	/* leader.ts: maybeCommit. A step of its own also covers an acknowledgment that is still in flight. */

@@ -9,7 +9,7 @@
  */
 
 mtype = { readAfterOwnCommit, boundCoversPromises, roundAwaitsReports, witnessInTerm, witnessAfterBegin, witnessIsVoter };
-mtype = { offerInSameConfig };
+mtype = { roundNeedsQuorum, offerInSameConfig };
 mtype = { readOfUncommittedIndex, readByOffer, readAtDeposedLeader, roundEndsByReports, offerAfterTwoChanges };
 
 #include "promises.pml"
@@ -60,7 +60,7 @@ inline findBound(witness) {
 #define needsWitnesses \
 	(readTerm > 0 && roundIndex == NONE && reader != readLeader && !isQuorum(bit(reader) | bit(readLeader), readerConfig))
 #define mayServe (isLeader && term[m] == readTerm && needs(readAfterOwnCommit, commit[m] >= now.firstIndex))
-/* Without witnessIsVoter, the replica counts as one of the voters that have not replied. */
+/* Without witnessIsVoter, the replica counts as a voter: `set | (set + 1)` adds the lowest member that the set lacks. */
 #define counted(set) (WITHOUT == witnessIsVoter && reader == REPLICA -> (set) | ((set) + 1) : (set))
 
 #ifndef NO_READS
@@ -127,7 +127,7 @@ end:
 
 	/* leader.ts: confirmReads, and reads.ts: confirm. */
 	:: d_step {
-		isLeader && term[m] == readTerm && roundIndex != NONE && isQuorum(replies, config[m]) ->
+		isLeader && term[m] == readTerm && roundIndex != NONE && needs(roundNeedsQuorum, isQuorum(replies, config[m])) ->
 		unreported = 0;
 		for (each : 0 .. MEMBERS - 1) {
 			unreported = unreported || (has(members(config[m]) & ~replies, each) && now.promised[each] > commit[m])

@@ -143,6 +143,21 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
 		cluster.settle([1, 3]);
 	},
 
+	/** Member 1's heartbeat reply reports its own, stale write, which the new leader takes for a copy of its entry. */
+	matchOfOwnTerm: (cluster) => {
+		cluster.write(1);
+		cluster.fsync(1);
+		cluster.elect(2, 3);
+		cluster.fsync(2);
+		cluster.drop();
+		cluster.tick(2);
+		cluster.deliver(2, 1, 'heartbeat');
+		cluster.deliver(1, 2);
+		cluster.drop();
+		cluster.elect(1, 3);
+		cluster.settle([1, 3]);
+	},
+
 	/** The followers commit a write without the leader's disk, and the leader lets its store checkpoint that write. */
 	checkpointAfterFsync: (cluster) => {
 		cluster.write(1);
@@ -190,6 +205,11 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
 		cluster.deliver(3, 1);
 	},
 
+	roundNeedsQuorum: (cluster) => {
+		deposeLeader(cluster);
+		cluster.read(1);
+	},
+
 	witnessInTerm: (cluster) => {
 		deposeLeader(cluster);
 		readAtReplica(cluster);
@@ -220,6 +240,24 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
 		cluster.settle([3, 4]);
 		readAtReplica(cluster);
 		queryWitness(cluster);
+	},
+
+	/** Member 2 commits a write on a promise. The leader then applies the removal of member 2, and forgets that promise. */
+	noPromiseDuringChange: (cluster) => {
+		// Member 3 is silent for a while, so it gets no promise of its own.
+		cluster.settle([1, 2]);
+		cluster.drop();
+		cluster.change(1, { op: 'remove', slot: 2 });
+		cluster.fsync(1);
+		cluster.deliver(1, 2);
+		cluster.fsync(2);
+		cluster.deliver(2, 1);
+		commitAtFollower(cluster);
+		cluster.drop();
+		cluster.apply(1);
+		cluster.read(1);
+		cluster.deliver(1, 3, 'heartbeat');
+		cluster.deliver(3, 1);
 	},
 
 	oneChangeAtATime: (cluster) => {

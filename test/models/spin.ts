@@ -16,11 +16,11 @@ export interface Outcome {
 
 const MEGABYTES_MAX = 8_000;
 const WITHIN_MS = 20 * 60_000;
-/** COLLAPSE is a lossless compression. Partial order reduction gains nothing, because every step uses shared variables. */
+/** Partial order reduction gains nothing, because every step uses shared variables. */
 const VERIFIER_FLAGS = ['-w', '-DSAFETY', '-DNOREDUCE', '-DNOFAIR', `-DMEMLIM=${MEGABYTES_MAX}`];
 const SIZES = {
 	small: { compiler: ['-O1'], verifier: ['-w22'] },
-	large: { compiler: ['-O2', '-DCOLLAPSE'], verifier: ['-w27'] },
+	large: { compiler: ['-O2'], verifier: ['-w26'] },
 };
 
 /** `switches` are further definitions. Throws if the search was cut off. */
