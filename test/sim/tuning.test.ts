@@ -85,6 +85,8 @@ function begin(
 		faults: QUIET,
 		losses: { mean: 0 },
 		changes: { mean: 0 },
+		// Over many hours, jitter can make another member look faster. The transfer to it would count as an election.
+		leadership: { isAutomatic: false },
 		workload: { clients: 1, thinkMicroseconds: SECOND, compact: 0 },
 		watches: { clients: 0 },
 		leases: { clients: 0 },
