@@ -14,7 +14,10 @@ const REMEMBERED_TICKS = 90_000;
 /** A member that has just started is slow to read its messages, which says nothing about the leader. */
 const STARTUP_TICKS = 1_000;
 
-/** Returns the gap for which the tuner proposes the configured timeout. A longer gap gets no safety factor, so that a short stall does not make a failover slower than without tuning. */
+/**
+ * Returns the gap for which the tuner proposes the configured timeout. A longer gap gets no safety factor, so that a short stall does not make a
+ * failover slower than without tuning.
+ */
 export function stallGapMax(configuredTicks: number): number {
 	return Math.floor(configuredTicks / (GAPS_PER_ELECTION * ELECTION_MARGIN));
 }

@@ -3,6 +3,7 @@
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { showMs } from '../../../clients/status/format.ts';
 import { meanOf, type Samples, samplesOf } from '../../../clients/status/metric-lines.ts';
+import { hasDefaultTimeouts } from '../../doctor/member/compared-options.ts';
 import { FACTS_PATH, readFacts } from '../../doctor/member/facts.ts';
 import { hasFallenBehind } from './load.ts';
 import { type Member, type MemberState, pageAt } from './members.ts';
@@ -109,7 +110,7 @@ export async function suggestTuning(voters: readonly Member[], states: readonly 
 	}
 	const pages = await Promise.all(voters.map(({ link }) => (link === null ? null : pageAt(link, FACTS_PATH))));
 	const options = pages.map((page) => readFacts(page ?? '')?.options);
-	return options.every((each) => each?.['tuning'] === 'off' && each['election-timeout'] === '1s')
+	return options.every(hasDefaultTimeouts)
 		? ['With --tuning auto on all members, a silent leader is replaced sooner: see docs/how-to/sites.md#set-the-timeouts.']
 		: [];
 }

@@ -5,11 +5,10 @@ import { showMs } from '../../../clients/status/format.ts';
 import { describeGroups, groupsOf } from '../../../clients/status/groups.ts';
 import { titleOf } from '../../../clients/status/member-title.ts';
 import { quantileMs, type Scrape, totalOf } from '../../../clients/status/metric-lines.ts';
-import { showDuration } from '../../../config/duration.ts';
 import { RAFT_OPTIONS } from '../../../config/options/raft.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { type Checked, checked, combined, type Finding, listOf, notChecked, PASSED, type Unchecked } from '../finding.ts';
-import { effectOfMismatch, UNREPORTED } from '../member/compared-options.ts';
+import { effectOfMismatch, hasDefaultTimeouts, UNREPORTED } from '../member/compared-options.ts';
 import type { MemberFacts } from '../member/facts.ts';
 
 /** A member's facts (member/facts.ts), with the local times at which the request was sent and the response was received. */
@@ -68,9 +67,7 @@ export function unmeasuredThreads(members: readonly MemberRow[]): readonly Findi
 export function slowFailover(members: readonly MemberRow[], facts: readonly MemberFacts[]): readonly Finding[] {
 	const canFailOver = members.filter(({ learner }) => !learner).length >= 3;
 	const isCurrent = members.every(({ state }) => state?.load !== undefined);
-	const hasDefaults =
-		facts.length === members.length &&
-		facts.every(({ options }) => options['tuning'] === 'off' && options['election-timeout'] === showDuration(DEFAULT_ELECTION_MS));
+	const hasDefaults = facts.length === members.length && facts.every(({ options }) => hasDefaultTimeouts(options));
 	if (!canFailOver || !isCurrent || !hasDefaults) {
 		return [];
 	}
