@@ -4,13 +4,17 @@ import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { removeFolder } from '../../src/clients/testing/folders.ts';
 import { dataFolder } from './data-folder.ts';
+import { stopProcess } from './processes/stop-process.ts';
 
 const children = new Set<ChildProcess>();
 const directories = new Set<string>();
 
 function cleanUp(): void {
-	for (const child of children) {
-		child.kill('SIGKILL');
+	for (const { pid } of children) {
+		// A program that could not be started has no process ID.
+		if (pid !== undefined) {
+			stopProcess(pid, 'SIGKILL');
+		}
 	}
 	for (const directory of directories) {
 		removeFolder(directory);
@@ -35,7 +39,16 @@ export function makeTempDirectory(what: string): string {
 	return directory;
 }
 
+/**
+ * If the command line of a running child names the directory, the removal waits until that child has exited. The order of a file's hooks is not
+ * obvious, and a member whose data directory disappears exits with an error.
+ */
 export function removeTempDirectory(directory: string): void {
+	const user = [...children].find(({ pid, spawnargs }) => pid !== undefined && spawnargs.some((arg) => arg.includes(directory)));
+	if (user !== undefined) {
+		user.once('exit', () => removeTempDirectory(directory));
+		return;
+	}
 	// A child process of a killed member may live a little longer, and still write to the directory.
 	removeFolder(directory);
 	directories.delete(directory);

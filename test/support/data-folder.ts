@@ -18,7 +18,7 @@ export function dataFolder(): string {
 
 /** The folder is removed when this process exits. Returns undefined if memory is short or /dev/shm is unusable, and tests then use the disk. */
 export function makeFolderInMemory(): string | undefined {
-	if (!existsSync(IN_MEMORY)) {
+	if (!isAllowed(IN_MEMORY, constants.W_OK)) {
 		return undefined;
 	}
 	removeLeftovers();
@@ -36,8 +36,12 @@ export function makeFolderInMemory(): string | undefined {
 function allowsExecution(folder: string): boolean {
 	const probe = join(folder, 'probe');
 	writeFileSync(probe, '', { mode: 0o700 });
+	return isAllowed(probe, constants.X_OK);
+}
+
+function isAllowed(path: string, mode: number): boolean {
 	try {
-		accessSync(probe, constants.X_OK);
+		accessSync(path, mode);
 		return true;
 	} catch {
 		return false;

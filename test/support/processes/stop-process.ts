@@ -1,4 +1,4 @@
-/** Sends SIGSTOP and waits for it to take effect. On a busy machine, a process can run for some milliseconds more, and respond to a later request. */
+/** Sends a signal that stops a process, and waits for it to take effect. On a busy machine, a process can run for some milliseconds more, and respond to a later request. */
 import { globSync, readFileSync } from 'node:fs';
 
 const WITHIN_MS = 10_000;
@@ -7,9 +7,9 @@ const POLL_MS = 1;
 const STOPPED_STATES = ['T', 't', 'X', 'Z'];
 
 /** Returns once all threads of the process are stopped or it has exited. Without /proc, it returns immediately. */
-export function stopProcess(pid: number): void {
+export function stopProcess(pid: number, signal: 'SIGSTOP' | 'SIGKILL' = 'SIGSTOP'): void {
 	try {
-		process.kill(pid, 'SIGSTOP');
+		process.kill(pid, signal);
 	} catch {
 		return;
 	}
