@@ -6,7 +6,6 @@ import { DiskFaults } from '../../test/support/storage/disk-faults.ts';
 import { impair, layoutFor } from '../harness/impairments.ts';
 import { Progress } from '../harness/progress.ts';
 import type { Measurement } from '../harness/results.ts';
-import { mixedLoad } from '../leadership/failover.ts';
 import type { OverviewOptions } from './options.ts';
 import type { Sample } from './report.ts';
 import { KEYS, REQUESTS } from './requests.ts';
@@ -69,7 +68,7 @@ async function measure(subjects: readonly Subject[], options: Options, setRtt: (
 	if (kills > 0) {
 		const rtt = Math.min(...rtts);
 		await setRtt(rtt);
-		for (const run of await measureFailovers(subjects, { step: `failover, ${rtt} ms RTT`, kills, loadOf: mixedLoad }, showProgress)) {
+		for (const run of await measureFailovers(subjects, { step: `failover, ${rtt} ms RTT`, kills }, showProgress)) {
 			runs.push({ ...run, rtt, at: 'follower', title: 'failover pause', milliseconds: run.figures.longestGap ?? Number.NaN });
 		}
 	}

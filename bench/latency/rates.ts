@@ -6,7 +6,7 @@ import { KneeSearch, ladder } from './knee.ts';
 import type { RateOptions } from './options.ts';
 import { isSustained } from './results.ts';
 import { SCENARIOS, type Scenario } from './scenarios.ts';
-import { type LoadOf, measureFailovers, type Position, Subject } from './subject.ts';
+import { type Position, Subject } from './subject.ts';
 
 type Options = RateOptions & { readonly systems: readonly string[] };
 
@@ -26,8 +26,8 @@ const KNEE_RATE_MIN = 50;
 const KNEE_PRECISION = 1.1;
 /** Shorter runs are smoke tests, and skip the warm-up. */
 const SECONDS_MEASURED_MIN = 2;
-/** The rate gives a resolution of milliseconds without affecting the result. */
-const FAIL_OVER_LOAD: LoadOf = (members) => [{ kind: 'put', members, rate: 500 }];
+/** The rate gives a resolution of milliseconds without affecting the result. All requests can wait for the new leader at once. */
+const FAIL_OVER_LOAD = { rate: 500, seconds: 5, outstanding: 5_000 } as const;
 
 export async function measureRates(report: Report, options: Options): Promise<void> {
 	const sizes: readonly number[] = options.members;
@@ -47,11 +47,12 @@ export async function measureRates(report: Report, options: Options): Promise<vo
 		done++;
 	}
 	for (const scenario of failOvers) {
-		await withWarmSubjects(scenario, options, async (subjects) => {
-			const step = `fail-over ${scenario.name}`;
-			report.samples.push(...(await measureFailovers(subjects, { step, kills: options.kills, loadOf: FAIL_OVER_LOAD }, showProgress)));
-			report.print(step);
-		});
+		await withWarmSubjects(scenario, options, (systems) =>
+			report.alternate({ step: `fail-over ${scenario.name}`, systems, runs: options.kills }, (subject, kill) => {
+				showProgress(`${scenario.name} ${subject.name}: kill ${kill} of ${options.kills}`);
+				return subject.killLeaderDuring({ ...commandOf('put', options), ...FAIL_OVER_LOAD });
+			}),
+		);
 		done++;
 	}
 }

@@ -8,16 +8,15 @@ import type { BenchMember } from '../harness/member.ts';
 import type { Measured, Measurement } from '../harness/results.ts';
 import { megabytesOf } from '../harness/sample.ts';
 import { type Session, type SessionOptions, withoutErrors, withSessions } from '../harness/session.ts';
-import { failOver, KILL } from '../leadership/failover.ts';
-import { hold, type Load, now, Trial } from '../leadership/trial.ts';
+import { failOver, KILL, mixedLoad } from '../leadership/failover.ts';
+import { hold, now, Trial } from '../leadership/trial.ts';
 import { describeSaturation, readBusy, saturation } from './actor-figures.ts';
 import type { Request } from './requests.ts';
-import { distributionOf, failoverOf, type Kill } from './results.ts';
+import { distributionOf, failoverOf, firstWriteMs, type Kill, type LatencyRun, sliced } from './results.ts';
 import type { Scenario } from './scenarios.ts';
 
 /** The members that the clients use. */
 export type Position = 'leader' | 'follower' | 'all';
-export type LoadOf = (followers: readonly BenchMember[]) => readonly Load[];
 
 export interface SubjectOptions extends Omit<SessionOptions, 'system' | 'members'> {
 	readonly systems: readonly string[];
@@ -33,6 +32,7 @@ const TUNED_MS = 30_000;
 const SETTLE_SECONDS = 0.25;
 /** The pause of a failover must be able to end with an acknowledged put before the load stops. */
 const AFTER_FAILOVER_SECONDS = 1;
+const BEFORE_KILL_SECONDS = 1;
 
 export class Subject {
 	readonly name: string;
@@ -117,10 +117,27 @@ export class Subject {
 		return { ...distribution, figures, errors: result.errors, notes, timeline };
 	}
 
-	/** Kills the leader while clients use the followers, and restarts it. The load then stops, so that it does not disturb the next system. */
-	async killLeader(loadOf: LoadOf): Promise<void> {
+	/** Kills the leader while `command` sends puts to the followers at a fixed rate, and restarts it afterward. */
+	async killLeaderDuring(command: Command): Promise<Measured & Pick<LatencyRun, 'slices'>> {
+		const { cluster, driver } = this.session;
+		const leader = await this.#leader();
+		this.#connected = '';
+		await this.session.connect(cluster.endpoints.filter((endpoint) => endpoint !== leader.endpoint));
+		const kill = async (): Promise<number> => {
+			await hold((command.warmup ?? 0) + BEFORE_KILL_SECONDS);
+			const microseconds = 1_000 * now();
+			await leader.kill();
+			return microseconds;
+		};
+		const [{ timeline = [], errors }, killedAt] = await Promise.all([driver.run({ ...command, hasTimeline: true }), kill()]);
+		await cluster.restart(leader);
+		return { figures: { firstWrite: firstWriteMs(timeline, killedAt) }, errors, slices: sliced(timeline, killedAt) };
+	}
+
+	/** Kills the leader under the load of the leadership cases, and restarts it. The load then stops, so that it does not disturb the next system. */
+	async killLeader(): Promise<void> {
 		await this.#leader();
-		const span = await failOver(this.#trial, KILL, loadOf);
+		const span = await failOver(this.#trial, KILL, mixedLoad);
 		await hold(AFTER_FAILOVER_SECONDS);
 		await this.#trial.send();
 		this.#kills.push({ ...span, end: now() });
@@ -168,13 +185,13 @@ export class Subject {
 /** Kills the leader of each system in turn, `kills` times. */
 export async function measureFailovers(
 	subjects: readonly Subject[],
-	{ step, kills, loadOf }: { readonly step: string; readonly kills: number; readonly loadOf: LoadOf },
+	{ step, kills }: { readonly step: string; readonly kills: number },
 	showProgress: (what: string) => void,
 ): Promise<readonly Measurement[]> {
 	for (let kill = 1; kill <= kills; kill++) {
 		for (const subject of subjects) {
 			showProgress(`${subject.name}: kill ${kill} of ${kills}`);
-			await subject.killLeader(loadOf);
+			await subject.killLeader();
 		}
 	}
 	const results = await Promise.all(subjects.map((subject) => subject.failovers()));
