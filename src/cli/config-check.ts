@@ -9,15 +9,21 @@ import { checkTlsFiles } from '../admin/preflight/tls-check.ts';
 import { EXIT_CODES } from '../base/exit-codes.ts';
 import type { Config } from '../config/config.ts';
 import { effectiveText } from '../config/effective.ts';
-import { readConfigFile } from '../config/file-on-disk.ts';
-import { resolveLaunchFile } from '../config/launch/resolve.ts';
-import { loadConfig, type ReadFile, toError } from '../config/load.ts';
+import { readConfigFile, readingOnce } from '../config/file-on-disk.ts';
+import { parseInitialCluster } from '../config/initial-cluster.ts';
+import { type FileRead, fileReadText } from '../config/launch/files-read.ts';
+import { inspect } from '../config/launch/inspect.ts';
+import type { ReadFile } from '../config/load.ts';
 import type { Environment } from '../config/read-environment.ts';
+import { type HasData, isListIgnored } from '../config/sources/restart.ts';
 import type { UsageError } from './arguments/command-line.ts';
 import { printOrExit, writeLine } from './fatal-exit.ts';
 import { planComments, planThreads } from './thread-plan.ts';
 
-export type ConfigCheck = { readonly kind: 'text'; readonly text: string; readonly config?: Config } | UsageError;
+export type ConfigCheck =
+	| { readonly kind: 'text'; readonly text: string }
+	| { readonly kind: 'text'; readonly text: string; readonly config: Config; readonly warnings: readonly string[] }
+	| UsageError;
 
 const USAGE = `Usage: quorate config check [FILE] [flags]
 
@@ -30,7 +36,9 @@ Comments at the end list the threads that the member would start. Automatic valu
 cores and memory of the machine that runs this command.
 
 FILE is a YAML configuration file, an environment file such as /etc/default/etcd, or a pod manifest
-such as kubeadm's etcd.yaml.
+such as kubeadm's etcd.yaml. A comment states how it was read. If a systemd unit passes flags too,
+append them. A file that sets no option, and flags in a variable other than DAEMON_ARGS, are reported
+as "not checked" on standard error.
 
 With TLS, it also tries a handshake with the member's own files, and explains a failure in a warning
 on standard error. Files that cannot be read on this machine are reported as "not checked".
@@ -40,7 +48,7 @@ on standard error. Files that cannot be read on this machine are reported as "no
 export async function runConfig(argv: readonly string[]): Promise<void> {
 	const checked = checkConfig(argv, process.env, readConfigFile);
 	printOrExit(checked);
-	for (const warning of 'config' in checked ? await tlsWarnings(checked.config) : []) {
+	for (const warning of 'config' in checked ? [...checked.warnings, ...(await tlsWarnings(checked.config))] : []) {
 		writeLine(`quorate: warning: ${warning}`);
 	}
 }
@@ -64,13 +72,8 @@ export function checkConfig(argv: readonly string[], environment: Environment, r
 	}
 	const [first] = args;
 	const isFile = first !== undefined && !first.startsWith('-');
-	const resolved = resolveLaunchFile({ argv: isFile ? ['--config-file', ...args] : args, environment }, readFile);
-	if (!resolved.ok) {
-		return toError(resolved.problem);
-	}
-	const { launchFile, ...launch } = resolved.value;
-	// A launch file is that of an existing member, whose data may be on another machine. Debian's file can also leave the name to the unit.
-	const loaded = loadConfig(launch.argv, launch.environment, launch.readFile, launchFile === null ? hasData : () => true);
+	const given = { argv: isFile ? ['--config-file', ...args] : args, environment };
+	const { loaded, files, unchecked } = inspect(given, readingOnce(readFile), (isLaunchFile) => (isLaunchFile ? mayHaveData : hasData));
 	if (loaded.kind === 'error') {
 		return loaded;
 	}
@@ -78,6 +81,20 @@ export function checkConfig(argv: readonly string[], environment: Environment, r
 		return { kind: 'text', text: loaded.kind === 'help' ? USAGE : loaded.text };
 	}
 	const effective = withJoinedIfAny(loaded);
-	const note = launchFile === null ? '' : `# ${launchFile} was read as flags and variables. A member does not accept it as --config-file.\n`;
-	return { kind: 'text', text: effectiveText(effective) + note + planComments(planThreads(effective.config)), config: effective.config };
+	return {
+		kind: 'text',
+		text: effectiveText(effective) + files.map(fileComment).join('') + planComments(planThreads(effective.config)),
+		config: effective.config,
+		warnings: [...unchecked.map((text) => `not checked: ${text}`), ...effective.warnings.filter(isListIgnored)],
+	};
+}
+
+/** A launch file may leave the name to the unit, or belong to a member on another machine. Neither explains a malformed member list. */
+const mayHaveData: HasData = (config, settings) => {
+	const list = settings.findLast(({ name }) => name === 'initial-cluster')?.text ?? '';
+	return hasData(config, settings) || (parseInitialCluster(list).ok && 'unknown');
+};
+
+function fileComment(file: FileRead): string {
+	return `# ${fileReadText(file)}.${file.kind === 'yaml' ? '' : ' A member does not accept the file as --config-file.'}\n`;
 }

@@ -5,6 +5,7 @@ import { showDuration } from './duration.ts';
 import type { Configured } from './load.ts';
 import { OPTION_NAMES, type OptionName, optionSpec, RENAMED } from './options/table.ts';
 import type { Setting } from './setting.ts';
+import { isListIgnored } from './sources/restart.ts';
 import { readValues } from './values.ts';
 
 const NAMES = OPTION_NAMES.filter((name) => optionSpec(name).flagOnly !== true);
@@ -17,9 +18,13 @@ export function effectiveText({ config, settings, warnings }: Configured): strin
 	const given = new Map(settings.map((setting) => [setting.name, setting]));
 	const lines = NAMES.map((name) => {
 		const setting = given.get(name);
+		const isComputed = setting?.text === '' && (name === 'data-dir' || name === 'initial-cluster');
+		const source = setting === undefined || isComputed ? 'default' : setting.label;
+		// The Config has a list of one member in the place of an ignored list. A member that was started with that would found a new cluster.
+		const value = name === 'initial-cluster' && warnings.some(isListIgnored) ? quoted(setting?.text ?? '') : shown(name, setting, config);
 		// Scripts read and edit the key that earlier releases printed. A second line with the current name would override their edit.
 		const [older] = olderNames(name);
-		const line = `${`${older ?? name}: ${shown(name, setting, config)}`.padEnd(SOURCE_COLUMN - 1)} # ${setting?.label ?? 'default'}\n`;
+		const line = `${`${older ?? name}: ${value}`.padEnd(SOURCE_COLUMN - 1)} # ${source}\n`;
 		return older === undefined ? line : `## ${name}, under its older name:\n${line}`;
 	});
 	return `${lines.join('')}${warnings.map((warning) => `# ${warning}\n`).join('')}`;

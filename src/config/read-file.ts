@@ -123,7 +123,7 @@ function readMap(path: string, entries: readonly Entry[]): Result<Settings> {
 	return good({ own, foreign, unknown: [] });
 }
 
-function isFileKey(key: string): boolean {
+export function isFileKey(key: string): boolean {
 	if (isOptionName(key)) {
 		return optionSpec(key).flagOnly !== true;
 	}

@@ -127,8 +127,9 @@ for (const [name, { text }] of Object.entries(LAUNCH_FILES)) {
 	test(`trial: ${name}'s file has no blocker on a machine without the member's files`, async (t) => {
 		const file = join(makeTempDirectory('launch'), 'etcd');
 		writeFileSync(file, text);
-		const { unchecked } = await reportOf((await startSource(t)).etcd, 0, ['--', '--config-file', file]);
-		assert.doesNotMatch(unchecked.join(), /etcd's configuration|HTTP upgrade/);
+		const report = await reportOf((await startSource(t)).etcd, 0, ['--', '--config-file', file]);
+		assert.match(textOf(report), /^Configuration .*was read as/m);
+		assert.doesNotMatch(report.unchecked.join(), /etcd's configuration|HTTP upgrade/);
 	});
 }
 

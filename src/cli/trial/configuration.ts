@@ -2,10 +2,11 @@
 import { checkTlsFiles, type TlsCheck } from '../../admin/preflight/tls-check.ts';
 import { variablesWith } from '../../base/arguments/variables.ts';
 import type { Config } from '../../config/config.ts';
-import { readConfigFile } from '../../config/file-on-disk.ts';
-import { type Invocation, isOptionVariable, optionOfVariable } from '../../config/launch/invocation.ts';
-import { resolveLaunchFile } from '../../config/launch/resolve.ts';
-import { loadConfig, type ReadFile } from '../../config/load.ts';
+import { readConfigFile, readingOnce } from '../../config/file-on-disk.ts';
+import type { FileRead } from '../../config/launch/files-read.ts';
+import { inspect } from '../../config/launch/inspect.ts';
+import { type Invocation, isOptionVariable, optionOfVariable, SHARED_WITH_CLIENTS } from '../../config/launch/invocation.ts';
+import type { ReadFile } from '../../config/load.ts';
 import type { Environment } from '../../config/read-environment.ts';
 import { readFlags } from '../../config/read-flags.ts';
 import { combine, type Problems } from './problems.ts';
@@ -13,24 +14,22 @@ import { combine, type Problems } from './problems.ts';
 export interface ConfigurationCheck extends Problems, Pick<TlsCheck, 'peerTls'> {
 	/** Null if etcd's configuration was not given, or is invalid. */
 	readonly config: Config | null;
-	/** False unless `config` includes appended flags or a file. Exported variables alone may be only a part of etcd's configuration. */
+	/** True if flags or a file were appended, and all of them were read. Exported variables alone may be only a part of etcd's configuration. */
 	readonly isComplete: boolean;
+	readonly files: readonly FileRead[];
 }
 
 const NOT_GIVEN = "etcd's configuration and peer certificates: append -- and etcd's flags, or -- --config-file FILE";
 const ONLY_VARIABLES = "etcd's flags, because only the exported ETCD_* variables were given: append -- and any flags";
-/** Clients such as Calico use these names for their own settings. */
-const SHARED_WITH_CLIENTS = /^ETCD_(?:(?:CERT|KEY|CA|TRUSTED_CA)_FILE|DISCOVERY_SRV)$/;
 
 /** A problem that only the exported variables cause is a warning, because the trial's shell may have other variables than etcd, or only some. */
 export async function checkConfiguration(given: Invocation): Promise<ConfigurationCheck> {
-	// Each file is read only once, because it may be a pipe.
-	const files = new Map<string, ReturnType<ReadFile>>();
-	const withVariables = await checkInvocation(given, files);
+	const readFile = readingOnce(readConfigFile);
+	const withVariables = await checkInvocation(given, readFile);
 	if (withVariables.blockers.length === 0) {
 		return withVariables;
 	}
-	const alone = await checkInvocation({ argv: given.argv, environment: {} }, files);
+	const alone = await checkInvocation({ argv: given.argv, environment: {} }, readFile);
 	if (given.argv.length > 0 && (alone.config === null || alone.blockers.length > 0)) {
 		return withVariables;
 	}
@@ -38,27 +37,18 @@ export async function checkConfiguration(given: Invocation): Promise<Configurati
 	return { ...alone, warnings: [...warnings, ...alone.warnings] };
 }
 
-async function checkInvocation(given: Invocation, files: Map<string, ReturnType<ReadFile>>): Promise<ConfigurationCheck> {
+async function checkInvocation(given: Invocation, readFile: ReadFile): Promise<ConfigurationCheck> {
 	const exported = exportedVariables(given);
 	if (given.argv.length === 0 && variablesWith(['ETCD_'], exported).length === 0) {
 		return withoutConfig({ unchecked: [NOT_GIVEN] });
 	}
-	let isUnreadable = false;
-	const readFile: ReadFile = (path) => {
-		const file = files.get(path) ?? readConfigFile(path);
-		files.set(path, file);
-		isUnreadable ||= !file.ok;
-		return file;
-	};
-	const resolved = resolveLaunchFile({ argv: given.argv, environment: exported }, readFile);
-	if (!resolved.ok) {
-		return withoutConfig({ unchecked: [`etcd's configuration: ${resolved.problem.line}`] });
-	}
-	const omitted = given.argv.length === 0 ? [ONLY_VARIABLES] : [];
-	const loaded = loadConfig(resolved.value.argv, resolved.value.environment, resolved.value.readFile, () => true);
+	const inspection = inspect({ argv: given.argv, environment: exported }, readFile, () => () => 'unknown');
+	const { loaded, files } = inspection;
+	const omitted = [...(given.argv.length === 0 ? [ONLY_VARIABLES] : []), ...inspection.unchecked.map((text) => `etcd's configuration: ${text}`)];
 	if (loaded.kind === 'error') {
-		const lines = [`etcd's configuration: ${loaded.line.replace(/^quorate: /, '')}`];
-		return withoutConfig(isUnreadable ? { unchecked: lines } : { blockers: lines, unchecked: omitted });
+		const line = `etcd's configuration: ${loaded.line.replace(/^quorate: /, '')}`;
+		const problems = inspection.isInconclusive ? { unchecked: [...omitted, line] } : { blockers: [line], unchecked: omitted };
+		return { ...withoutConfig(problems), config: inspection.partial, files };
 	}
 	if (loaded.kind !== 'serve') {
 		return withoutConfig({ unchecked: [NOT_GIVEN] });
@@ -66,11 +56,11 @@ async function checkInvocation(given: Invocation, files: Map<string, ReturnType<
 	const { config, warnings } = loaded;
 	const { failures, unchecked, peerTls } = await checkTlsFiles(config);
 	const advised = unchecked.map((text) => `${text}: run quorate config check on that member's machine`);
-	return { config, isComplete: given.argv.length > 0, peerTls, blockers: failures, warnings, unchecked: [...omitted, ...advised] };
+	return { config, isComplete: omitted.length === 0, files, peerTls, blockers: failures, warnings, unchecked: [...omitted, ...advised] };
 }
 
 function withoutConfig(problems: Partial<Problems>): ConfigurationCheck {
-	return { ...combine(problems), config: null, isComplete: false, peerTls: null };
+	return { ...combine(problems), config: null, isComplete: false, files: [], peerTls: null };
 }
 
 /** Omits the variables that cannot be part of a running etcd's configuration: those of other programs, and those that conflict with its flags. */

@@ -3,6 +3,7 @@
 import { sizeText } from '../../admin/ctl/sizes.ts';
 import { showMs, showRate } from '../../clients/status/format.ts';
 import { wrap } from '../../config/help.ts';
+import { type FileRead, fileReadText } from '../../config/launch/files-read.ts';
 import type { Footprint } from './copy.ts';
 import type { Comparison } from './expected-keys.ts';
 import { overallGain, type Prospect, TOPICS } from './gains.ts';
@@ -14,6 +15,7 @@ import type { Conditions } from './source-metrics.ts';
 
 export interface Findings extends Problems {
 	readonly source: { readonly file: string } | Readonly<Record<'endpoint' | 'version' | 'role' | 'product', string>>;
+	readonly configurationFiles: readonly FileRead[];
 	readonly placement: string;
 	/** At etcd's revision. */
 	readonly comparison: Comparison & { readonly revision: number };
@@ -86,6 +88,7 @@ export function textOf(report: Report): string {
 	const sizes = (field: keyof Footprint): readonly string[] => [etcd[field], quorate[field]].map((bytes) => (bytes === null ? '?' : sizeText(bytes)));
 	return [
 		item('Source', ['file' in source ? source.file : `${isEtcd ? `etcd ${source.version}` : 'quorate'} at ${source.endpoint} (${source.role})`]),
+		item('Configuration', report.configurationFiles.map(fileReadText)),
 		item('Blockers', blockers.length === 0 ? ['none found'] : blockers),
 		item('Gain', [gainLine(report)]),
 		item('Copy', comparisonLines(report)),

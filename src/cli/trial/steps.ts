@@ -67,6 +67,7 @@ export async function tryCluster(source: TrialSource, trial: Trial): Promise<Fin
 
 	return {
 		source: { endpoint, version, role, product },
+		configurationFiles: configuration.files,
 		placement: copy.placement,
 		comparison: { ...(await compare(copy, expected, progress)), revision: replay.revision },
 		etcd: { fileBytes: status.fileBytes, usedBytes: status.usedBytes, memoryBytes: metrics.memoryBytes },
@@ -96,6 +97,7 @@ export async function tryFile(file: string, trial: Trial): Promise<Findings> {
 	const quorate = await copy.footprint();
 	return {
 		source: { file },
+		configurationFiles: configuration.files,
 		placement: copy.placement,
 		comparison: { ...(await compare(copy, expected, progress)), revision: expected.snapshotRevision },
 		etcd: { fileBytes, usedBytes: null, memoryBytes: null },

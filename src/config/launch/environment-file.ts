@@ -4,7 +4,7 @@
  */
 import type { Environment } from '../read-environment.ts';
 import { badConfig, good, type Result } from '../setting.ts';
-import { type Invocation, isOptionVariable, VALUE_CHARACTERS_MAX } from './invocation.ts';
+import { isOptionVariable, type LaunchFile, VALUE_CHARACTERS_MAX } from './invocation.ts';
 
 /** Debian's unit and init script pass this variable to etcd as flags. */
 const FLAGS_VARIABLE = 'DAEMON_ARGS';
@@ -15,16 +15,27 @@ const NAME = /^[ \t]*(?:export[ \t]+)?([A-Za-z_]\w*)[ \t]*=/;
 const PART = String.raw`'[^']*'|"(?:\\[^]|[^"\\])*"|\\[^]|[^'"\\\n#]|(?<![ \t])#`;
 /** A shell would start another variable here, whereas systemd would continue the value. */
 const NEXT_NAME = String.raw`[ \t;](?:\\\n)?[A-Z_][A-Z\d_]*=`;
-const VALUE = new RegExp(`^((?:(?!${NEXT_NAME})(?:${PART}))*)(?:(?<=[ \t])#.*)?(?:\n|$)`);
+const VALUE = valuePattern(PART);
+/** For systemd, quotes are ordinary characters in a value that does not begin with one. A value with a reference or a command is meant for a shell. */
+const UNQUOTED_VALUE = valuePattern(String.raw`\\[^]|[^\\\n#$\x60]|(?<![ \t])#`);
+/** A line that only a shell would use: a shebang, `set -a`, or an export without a value. */
+const SHELL_LINE = /^[ \t]*(?:#!\/|set -|export [\w \t]+$)/m;
+
+function valuePattern(part: string): RegExp {
+	return new RegExp(`^((?:(?!${NEXT_NAME})(?:${part}))*)(?:(?<=[ \t])#.*)?(?:\n|$)`);
+}
 
 export function isEnvironmentFile(text: string): boolean {
 	return /^(?:export )?ETCD_\w+=/m.test(text) || NAME.test(text.split('\n').find((line) => !IGNORED.test(line)) ?? '');
 }
 
-/** As under systemd, the file's variables override the inherited ones. The messages omit the values, because one may be a password. */
-export function readEnvironmentFile(text: string, inherited: Environment): Result<Invocation> {
+/** Returns only the file's own variables, whose values may refer to inherited ones. The messages omit the values, because one may be a password. */
+export function readEnvironmentFile(text: string, inherited: Environment): Result<LaunchFile> {
 	const variables = new Map(Object.entries(inherited));
 	variables.delete(FLAGS_VARIABLE);
+	const isScript = SHELL_LINE.test(text);
+	/** The value of each of the file's variables, or its source text if the value is unknown. */
+	const assigned = new Map<string, string>();
 	for (let at = 0; at < text.length; ) {
 		const refuse = (problem: string): Result<never> => badConfig(`line ${text.slice(0, at).split('\n').length}: ${problem}`);
 		const ignored = IGNORED.exec(text.slice(at));
@@ -33,19 +44,35 @@ export function readEnvironmentFile(text: string, inherited: Environment): Resul
 			continue;
 		}
 		const [head = '', name = ''] = NAME.exec(text.slice(at)) ?? [];
-		const found = name === '' ? null : VALUE.exec(text.slice(at + head.length));
+		const rest = text.slice(at + head.length);
+		const unquoted = isScript || /^\s*export\s/.test(head) || /^[ \t]*['"]/.test(rest) ? null : UNQUOTED_VALUE.exec(rest);
+		const found = name === '' ? null : (unquoted ?? VALUE.exec(rest));
 		if (found === null) {
 			return refuse('must be NAME=value, with matching quotes and one variable per line');
 		}
-		const value = evaluate((found[1] ?? '').trim(), variables);
+		const raw = (found[1] ?? '').trim();
+		const value = unquoted === null ? evaluate(raw, variables) : raw.replace(/\\(?:\n|(.))/g, '$1');
 		if (value === null && (name === FLAGS_VARIABLE || isOptionVariable(name))) {
 			return refuse(`${name} depends on a command or a variable that is unknown here: write its value in single quotes`);
 		}
 		variables.set(name, value ?? undefined);
+		assigned.set(name, value ?? raw);
 		at += head.length + found[0].length;
 	}
-	const flags = variables.get(FLAGS_VARIABLE)?.match(/(?:'[^']*'|"[^"]*"|\S)+/g) ?? [];
-	return good({ argv: flags.map((flag) => flag.replace(/(['"])(.*?)\1/gs, '$2')), environment: Object.fromEntries(variables) });
+	const flagsText = variables.get(FLAGS_VARIABLE) ?? '';
+	return good({
+		argv: (flagsText.match(/(?:'[^']*'|"[^"]*"|\S)+/g) ?? []).map((flag) => flag.replace(/(['"])(.*?)\1/gs, '$2')),
+		environment: Object.fromEntries([...assigned.keys()].map((name) => [name, variables.get(name)])),
+		unread: [...assigned]
+			.filter(([, value]) => !flagsText.includes(value))
+			.filter(holdsFlags)
+			.map(([name]) => name),
+	});
+}
+
+/** Flags in the middle of a value are those of a command, as in the script line `ETCD_NAME=a etcd --debug`. */
+function holdsFlags([name, value]: readonly [string, string]): boolean {
+	return /\s--?[a-z]/.test(value) || (!isOptionVariable(name) && /^['"\s]*-/.test(value));
 }
 
 /** Removes quotes and escapes, and replaces references to variables. Returns null if the value cannot be known. */

@@ -6,6 +6,14 @@ export interface Invocation {
 	readonly environment: Environment;
 }
 
+export interface LaunchFile extends Invocation {
+	/** Variables that appear to hold flags, which were not read. */
+	readonly unread: readonly string[];
+}
+
+/** Clients such as Calico use these names for their own settings. */
+export const SHARED_WITH_CLIENTS = /^ETCD_(?:(?:CERT|KEY|CA|TRUSTED_CA)_FILE|DISCOVERY_SRV)$/;
+
 /** False for variables such as ETCDCTL_CERT or ETCD_VERSION_TAG, whose values do not matter to a member. */
 export function isOptionVariable(name: string): boolean {
 	return optionOfVariable(name) !== null;

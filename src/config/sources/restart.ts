@@ -3,8 +3,10 @@ import { type CheckedConfig, checkSettings } from '../check.ts';
 import type { Config } from '../config.ts';
 import { good, type Result, type Setting } from '../setting.ts';
 
-/** True if the configured data directory already contains data. */
-export type HasData = (config: Config, settings: readonly Setting[]) => boolean;
+/** True if the configured data directory already contains data. Only a check can return 'unknown', for a member that may be on another machine. */
+export type HasData = (config: Config, settings: readonly Setting[]) => boolean | 'unknown';
+
+const WARNING_PREFIX = '--initial-cluster: ignored';
 
 export function checkForStart(settings: readonly Setting[], hasData: HasData): Result<CheckedConfig> {
 	const checked = checkSettings(settings);
@@ -12,10 +14,17 @@ export function checkForStart(settings: readonly Setting[], hasData: HasData): R
 		return checked;
 	}
 	const unlisted = checkSettings(settings.filter(({ name }) => name !== 'initial-cluster'));
-	if (!unlisted.ok || !hasData(unlisted.value.config, settings)) {
+	const isRestart = unlisted.ok && hasData(unlisted.value.config, settings);
+	if (!unlisted.ok || isRestart === false) {
 		return checked;
 	}
 	const { config, warnings } = unlisted.value;
-	const warning = `--initial-cluster: ignored: the data directory already has data. On an empty data directory, startup would fail with: ${checked.problem.line}`;
+	const reason = isRestart === true ? ': the data directory already has data' : ' only by a member that already has data';
+	const warning = `${WARNING_PREFIX}${reason}. On an empty data directory, startup would fail with: ${checked.problem.line}`;
 	return good({ config, warnings: [...warnings, warning] });
+}
+
+/** True for the warning that the Config does not have the given --initial-cluster. */
+export function isListIgnored(warning: string): boolean {
+	return warning.startsWith(WARNING_PREFIX);
 }

@@ -56,6 +56,7 @@ test('trial: configuration: an unsupported option is a blocker in every kind of 
 	for (const text of ['proxy: "on"', 'ETCD_PROXY=on', 'DAEMON_ARGS="--proxy \'on\'"', pod({ env: [{ name: 'ETCD_PROXY', value: 'on' }] })]) {
 		assert.match((await checkText(text)).blockers.join(), /"on" is not supported/);
 	}
+	assert.match((await checkText(pod({ args: ['--nmae=a'] }))).blockers.join(), /unknown flag/);
 });
 
 test('trial: configuration: a problem that only exported variables cause is a warning', async () => {
@@ -119,6 +120,7 @@ test('trial: configuration: what cannot be known on this machine is not checked'
 		['. /etc/profile\nETCD_NAME=a', /line 1: must be NAME=value/],
 		['[Service]\nExecStart=/usr/bin/etcd', /is a systemd unit/],
 		[pod({ command: ['sh', '-c', 'etcd'] }), /must run etcd directly/],
+		['apiVersion: v1\nkind: Pod\nspec: { containers: [{ name: web, args: [--port=80] }] }', /another program/],
 		['apiVersion: apps/v1\nkind: StatefulSet', /manifest of a Pod/],
 		[COMPUTED, /unknown here: POD/],
 	];
@@ -140,4 +142,131 @@ test("trial: configuration: a certificate for another address is a blocker only 
 test('cli: config check: a file is read only once, because it may be a pipe', () => {
 	const texts = ['name: piped'];
 	assert.equal(checkConfig(['check', '/dev/stdin'], {}, () => ({ ok: true, text: texts.pop() ?? '' })).config.name, 'piped');
+});
+
+const MEMBERS = 'm1=http://localhost:2380,m2=http://192.0.2.2:2380';
+const HTTPS = 'ETCD_LISTEN_CLIENT_URLS=https://127.0.0.1:2379\nETCD_ADVERTISE_CLIENT_URLS=https://127.0.0.1:2379\n';
+const configCheck = (text: string, environment = {}) => checkConfig(['check', 'f'], environment, () => ({ ok: true, text }));
+
+test('trial: configuration: both commands report the kind of each file, and how many options it sets', async () => {
+	const cases = [
+		['name: a\nwal-dir:\nmax-wals: 5', 'yaml', 2, /^# f was read as a YAML configuration file, and sets 2 options\.$/m],
+		['ETCD_NAME=a\nETCD_DEBUG=\nA=b\nDAEMON_ARGS=--max-wals 5', 'environment', 2, /^# f was read as an environment file, and sets 2 options\./m],
+		[pod({ args: ['--name', 'a'] }), 'manifest', 1, /^# f was read as a pod manifest, and sets 1 option\./m],
+	];
+	for (const [text, kind, options, comment] of cases) {
+		const { files, isComplete, unchecked } = await checkText(text);
+		assert.deepEqual({ files, isComplete, unchecked }, { files: [{ path: FILE, kind, options, inherited: [] }], isComplete: true, unchecked: [] });
+		assert.match(configCheck(text).text, comment);
+		assert.deepEqual(configCheck(text).warnings, []);
+	}
+});
+
+test("cli: config check: an exported variable is not counted as the file's", () => {
+	const { text } = configCheck('ETCD_NAME=a', { ETCD_NAME: 'b', ETCD_DEBUG: 'true' });
+	assert.match(text, /sets 1 option\. Exported variables were added: ETCD_DEBUG\./);
+});
+
+test('trial: configuration: a file without options, or with flags that were not read, is not checked', async () => {
+	const cases = [
+		...['', '# name: a', '{}', 'export ETCDCTL_API=3', 'name = "a"', pod({})].map((text) => [text, /sets no option/]),
+		['OPTIONS="--name m1 --proxy on"', /sets no option.*the flags in OPTIONS/],
+		['ETCD_NAME=a\nETCD_OPTS=--proxy on\nMORE="--name $(hostname)"', /the flags in ETCD_OPTS.*the flags in MORE/],
+		['ETCD_NAME=a etcd --proxy on', /the flags in ETCD_NAME/],
+		['ETCD_ENDPOINTS=a:2379\nETCD_TRUSTED_CA_FILE=/nonexistent/ca', /may be a client's file/],
+	];
+	for (const [text, expected] of cases) {
+		const { blockers, unchecked, isComplete } = await checkText(text);
+		assert.deepEqual({ blockers, isComplete }, { blockers: [], isComplete: false });
+		assert.match(unchecked.join(), expected);
+		assert.match(configCheck(text).warnings.join(), expected);
+	}
+	assert.deepEqual((await checkText('MORE="--name a"\nDAEMON_ARGS="$MORE --debug"')).unchecked, []);
+});
+
+test('trial: configuration: a file of another kind is not checked', async () => {
+	const texts = [
+		'version: "3"\nservices:\n  etcd:\n    image: etcd',
+		'name: project\nservices: {}',
+		'replicaCount: 3\nimage: {}\nmetrics:\n  enabled: true',
+		'#!/bin/sh\nexec etcd --name a',
+		'{"endpoints": ["a:2379"]}',
+		'[[servers]]\nhost = "a"',
+		'- hosts: all',
+		'\u0001\u0002\u0003',
+	];
+	for (const text of texts) {
+		const { blockers, unchecked } = await checkText(text);
+		assert.deepEqual(blockers, []);
+		assert.match(unchecked.join(), /is not recognized as etcd's YAML file/);
+		assert.equal(configCheck(text).exitCode, 1);
+	}
+});
+
+test("trial: configuration: a mistake in etcd's YAML file is a blocker", async () => {
+	const cases = { 'nmae: b': /unknown key "nmae"/, 'snapshot-count: many': /"many"/, 'log-level: "info': /invalid YAML/ };
+	for (const [line, expected] of Object.entries(cases)) {
+		assert.match((await checkText(`name: a\ndata-dir: b\n${line}`)).blockers.join(), expected);
+	}
+});
+
+test('trial: configuration: quotes inside an unquoted value are kept, unless the line is meant for a shell', async () => {
+	const cases = {
+		'ETCD_NAME=a"b"': 'a"b"',
+		"A=it's\nETCD_NAME=a\nB=it's": 'a',
+		'export ETCD_NAME=a"b"': 'ab',
+		'set -a\nETCD_NAME=a"b"': 'ab',
+		'B=b\nETCD_NAME=a"$B"': 'ab',
+		'DAEMON_ARGS=--name "a b"': 'a b',
+	};
+	for (const [text, name] of Object.entries(cases)) {
+		assert.equal((await checkText(text)).config.name, name);
+	}
+	assert.deepEqual(
+		(await checkText('ETCD_ENABLE_LOG_ROTATION=true\nETCD_LOG_OUTPUTS=a.log\nETCD_LOG_ROTATION_CONFIG_JSON={"maxsize": 100}')).blockers,
+		[],
+	);
+});
+
+test('trial: configuration: an environment file that lacks what its unit may supply is not checked', async () => {
+	for (const text of [HTTPS, 'ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:2379\n']) {
+		const { blockers, unchecked, config } = await checkText(`${text}ETCD_MAX_TXN_OPS=200`);
+		assert.deepEqual([blockers, config.maxTxnOps], [[], 200]);
+		assert.match(unchecked.join(), /unit passes flags too, append them/);
+		assert.match(configCheck(text).line, /unit passes flags too, append them/);
+	}
+});
+
+test('trial: configuration: an error that no unit could resolve remains a blocker, as does any error once flags are appended', async () => {
+	assert.match((await checkText(`${HTTPS}ETCD_CIPHER_SUITES=none`)).blockers.join(), /unexpected TLS cipher suite/);
+	writeFileSync(FILE, HTTPS);
+	assert.match((await check(['--config-file', FILE, '--name=a'])).blockers.join(), /must be provided/);
+});
+
+test('cli: config check: a malformed member list is an error, unless the member has data', () => {
+	const directory = makeTempDirectory('launch');
+	const list = MEMBERS.replace('m2=http://', 'm2=');
+	const texts = [`ETCD_NAME=m1\nETCD_DATA_DIR=${directory}\nETCD_INITIAL_CLUSTER=${list}`, `data-dir: ${directory}\ninitial-cluster: ${list}`];
+	assert.deepEqual(
+		texts.map((text) => configCheck(text).exitCode),
+		[1, 1],
+	);
+	writeFileSync(join(directory, 'member.json'), '');
+	for (const { text, warnings } of texts.map((each) => configCheck(each))) {
+		assert.ok(text.includes(`\ninitial-cluster: "${list}" #`));
+		assert.match(warnings.join(), /the data directory already has data/);
+	}
+});
+
+test("cli: config check: a member list without the member's name is printed as given, with a warning that assumes no data", async () => {
+	const file = `ETCD_INITIAL_CLUSTER=${MEMBERS}`;
+	const { text, warnings } = configCheck(file);
+	assert.ok(text.includes(`\ninitial-cluster: "${MEMBERS}" # ETCD_INITIAL_CLUSTER`));
+	for (const output of [text, warnings.join(), (await checkText(file)).warnings.join()]) {
+		assert.match(output, /ignored only by a member that already has data.*must list this member's name/);
+	}
+});
+
+test('cli: config check: a value that replaces an empty one is labelled as the default', () => {
+	assert.match(configCheck('data-dir: ""').text, /^data-dir: "default.quorate" +# default$/m);
 });
