@@ -36,6 +36,7 @@ const PREREQUISITES: Readonly<Record<string, Prerequisite>> = {
 	linux: { isPresent: () => process.platform === 'linux', help: 'run the tests on Linux' },
 	// In a container, even root may be unable to mount. This mount ends with its private namespace.
 	root: { isPresent: () => succeeds('unshare', '--mount', 'mount', '-t', 'tmpfs', 'probe', tmpdir()), help: 'run the tests as root, on Linux' },
+	'shared-memory': { isPresent: () => succeeds('test', '-w', '/dev/shm'), help: 'mount a writable tmpfs on /dev/shm' },
 	namespaces: {
 		isPresent: () => succeeds('unshare', '--map-root-user', '--pid', '--fork', 'true'),
 		help: 'run the tests on Linux, as a user who may create user namespaces',

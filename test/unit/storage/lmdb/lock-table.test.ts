@@ -1,4 +1,4 @@
-// Needs: linux
+// Needs: linux, shared-memory
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
