@@ -1,8 +1,8 @@
 /**
  * The alerts and notices that depend on rates and latencies. They compare the first and the last of a member's recent scrapes (alert-metrics.ts).
  *
- * None of the alerts is critical. In every release, a critical alert fails `top`, `explain` and `upgrade --check`, and one client with a short
- * deadline is enough to make requests fail.
+ * None of the alerts is critical, because a critical alert fails `top`, `explain` and `upgrade --check`. Any alert fails `doctor`, so whatever the
+ * clients of a healthy cluster can cause is only a notice.
  */
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { showBytes, showMs } from '../../clients/status/format.ts';
@@ -31,15 +31,15 @@ const FAILED_CALLS_MIN = 3;
 /** An alert about failures ends this long after the last one. A client whose requests time out fails once in about seven seconds. */
 const FAILURE_AGE_MILLISECONDS_MAX = 10_000;
 const SERVER_FAILURES: Failures = {
-	codes: new Set(['Unknown', 'Internal', 'Unavailable', 'DataLoss', 'DeadlineExceeded']),
+	codes: new Set(['Unknown', 'Unavailable', 'DataLoss', 'DeadlineExceeded']),
 	verb: 'failing',
-	causes: "a missing leader, a slow quorum, an overloaded member, or a client's short deadline",
+	causes: 'a missing leader, a slow quorum, or an overloaded member',
 };
-/** A healthy member returns these too. A full store has its own alert. */
+/** A healthy member returns these too. Internal means a malformed request. A full store has its own alert. */
 const REJECTIONS: Failures = {
-	codes: new Set(['FailedPrecondition', 'ResourceExhausted']),
+	codes: new Set(['FailedPrecondition', 'ResourceExhausted', 'Internal']),
 	verb: 'rejected',
-	causes: "an exceeded quota, a tenant's limit, or a request to create something that exists",
+	causes: "an exceeded quota, a tenant's limit, a very short deadline, a request to a learner, or a request to create something that exists",
 };
 const CALL_MILLISECONDS = 150;
 /** Among fewer than a hundred observations, a single slow one would determine the p99. */
@@ -70,7 +70,7 @@ export function metricAlerts(member: MemberRow, scrapes: readonly Scrape[]): rea
 	const rates = isLong(span)
 		? [...disks(member, span), ...backgroundWrites(member, span), ...proposals(member, span), ...logArchive(member, span.last)]
 		: [];
-	return [...failedCalls(member, scrapes, SERVER_FAILURES), ...rates];
+	return [...failedCalls(member, scrapes, failuresOf(member, span).ofServer), ...rates];
 }
 
 /** The most important kind comes first. */
@@ -81,11 +81,22 @@ export function metricNotices(members: readonly MemberRow[], scrapes: Scrapes): 
 		return span !== null && isLong(span) ? [{ member, own, span, middle: own[Math.floor(own.length / 2)] ?? span.last }] : [];
 	});
 	return [
-		...measured.flatMap(({ member, own }) => failedCalls(member, own, REJECTIONS)),
+		...measured.flatMap(({ member, own, span }) => failedCalls(member, own, failuresOf(member, span).ofClients)),
 		...measured.flatMap(({ member, span }) => slowCalls(member, span)),
 		...measured.flatMap(({ member, span, middle }) => growth(member, span, middle)),
 		...members.flatMap(fragmented),
 	];
+}
+
+/** Two statuses can have either cause. A learner rejects older clients with Unavailable, and a deadline can be too short for any server. */
+function failuresOf({ learner }: MemberRow, span: Span): Readonly<Record<'ofServer' | 'ofClients', Failures>> {
+	const slowestMs =
+		quantileMs([span.first, span.last], { name: 'grpc_server_handling_seconds', labels: { grpc_service: 'etcdserverpb.KV' } }, 1) ?? 0;
+	const harmless = [...(learner ? ['Unavailable'] : []), ...(slowestMs > CALL_MILLISECONDS ? [] : ['DeadlineExceeded'])];
+	return {
+		ofServer: { ...SERVER_FAILURES, codes: new Set([...SERVER_FAILURES.codes].filter((code) => !harmless.includes(code))) },
+		ofClients: { ...REJECTIONS, codes: new Set([...REJECTIONS.codes, ...harmless]) },
+	};
 }
 
 /** True if any request has failed recently, even if too few have for an alert. */
