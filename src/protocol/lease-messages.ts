@@ -16,6 +16,14 @@ export interface LeaseRequestMessage {
 	readonly witness: Witness | null;
 }
 
+// ---- raft -> store
+
+/** Sent when a leader loses contact with its quorum without stepping down, and when that ends. Meanwhile, no lease can be renewed. */
+export interface QuorumContact {
+	readonly kind: 'quorum_contact';
+	readonly isLost: boolean;
+}
+
 // ---- store -> api, peer
 
 /** One array element per requested lease, or none if `code` is not 0. On `not_leader`, retry at the current leader. */

@@ -5,7 +5,7 @@ import type { ControlReply, NumberedRequest } from './control-messages.ts';
 import type { StoreMoved, StoreMoveSeen } from './defragment-messages.ts';
 import type { DiskChanged, QuorumFreeSpace, StorageStalled, StoreOverdue } from './disk-messages.ts';
 import type { BackupState, SlowLists } from './interfaces/dashboard-state.ts';
-import type { LeaseRequestMessage, LeaseResponseMessage } from './lease-messages.ts';
+import type { LeaseRequestMessage, LeaseResponseMessage, QuorumContact } from './lease-messages.ts';
 import type * as m from './messages.ts';
 import type { OffloadJob, OffloadResult } from './offload-jobs.ts';
 import type { OutlineReceived } from './outline-messages.ts';
@@ -42,7 +42,7 @@ export interface Routes {
 	};
 	readonly raft: {
 		readonly log: m.Append | m.Fetch | m.Compact;
-		readonly store: m.Apply | m.WalSynced | m.Restore | m.SpoolSnapshot | m.RoleChanged | m.Refused | m.ReadGranted;
+		readonly store: m.Apply | m.WalSynced | m.Restore | m.SpoolSnapshot | m.RoleChanged | m.Refused | m.ReadGranted | QuorumContact;
 		readonly peer: m.Send | m.SendReport | m.RoleChanged | m.DiscardSnapshot | m.QueryResult<'progress'>;
 		readonly api:
 			| m.Refused

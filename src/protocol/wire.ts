@@ -101,6 +101,7 @@ export const WIRE = {
 	query_result: { tag: 77, fields: ['requestId', 'result'] },
 	tuned: { tag: 53, fields: ['electionMilliseconds'] },
 	lease_response: { tag: 51, fields: ['requestId', 'code', 'remaining', 'granted'] },
+	quorum_contact: { tag: 207, fields: ['isLost'] },
 } as const satisfies { readonly [K in Kind]: Row<MessageOf<K>> };
 
 /** Fails to compile if a row omits a field of its message. */

@@ -14,7 +14,7 @@ import type { BootState, RaftConfig } from './config.ts';
 import { onLeaderLinkDown, onUnreachable } from './failover.ts';
 import type { PeerFeatures, RaftInput } from './input.ts';
 import { Invariants } from './invariants.ts';
-import { endLeaderIteration, maybeCommit, tickLeader } from './leader.ts';
+import { endLeaderIteration, hasQuorumContact, maybeCommit, tickLeader } from './leader.ts';
 import { onTransfer } from './leadership-transfer.ts';
 import { type MemberProgress, progressOf } from './member-progress.ts';
 import { adoptMembership } from './membership.ts';
@@ -112,6 +112,12 @@ export class RaftCore {
 	get synced(): Index {
 		const { persisted, commit } = this.#replica.log;
 		return Math.min(persisted, commit) as Index;
+	}
+
+	/** True if this member leads, but no quorum has responded within the configured election timeout. A longer tuned timeout keeps it in office. */
+	get isLeadingWithoutQuorum(): boolean {
+		const { state, config } = this.#replica;
+		return state.role === 'leader' && !hasQuorumContact(this.#replica, state, config.electionTicks);
 	}
 
 	/** The number of ticks that the oldest in-flight WAL batch has been waiting for its fsync. */

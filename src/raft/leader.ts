@@ -17,7 +17,7 @@ import type { Witness } from './witnesses.ts';
 
 export function tickLeader(replica: Replica, state: LeaderState): void {
 	state.now++;
-	if (replica.config.checkQuorum && !hasQuorumContact(replica, state)) {
+	if (replica.config.checkQuorum && !hasQuorumContact(replica, state, replica.timing.electionTicks)) {
 		// A leader without a quorum cannot commit. It steps down so that its clients can move to another member (Raft thesis 6.2).
 		becomeFollower(replica, replica.term, NO_MEMBER);
 		return;
@@ -40,10 +40,10 @@ export function tickLeader(replica: Replica, state: LeaderState): void {
 }
 
 /** A member whose connection was reset gets twice the timeout, because contact resumes only after both sides have redialed. */
-function hasQuorumContact(replica: Replica, state: LeaderState): boolean {
+export function hasQuorumContact(replica: Replica, state: LeaderState, withinTicks: number): boolean {
 	const reached = quorumReached(replica.membership, (slot) => {
 		const progress = state.progress.get(slot);
-		const timeoutTicks = replica.timing.electionTicks * (progress?.isReconnecting === true ? 2 : 1);
+		const timeoutTicks = withinTicks * (progress?.isReconnecting === true ? 2 : 1);
 		return slot === replica.self || progress?.isActive(state.now, timeoutTicks) === true ? 1 : 0;
 	});
 	return reached === 1;

@@ -79,6 +79,7 @@ export class RaftActor implements Actor<'raft'> {
 	#dispatched = 0;
 	#synced = 0;
 	#promised = 0;
+	#isWithoutQuorum = false;
 	#isDraining = false;
 	#log: LogOpened | null = null;
 	#store: StoreOpened | null = null;
@@ -145,6 +146,7 @@ export class RaftActor implements Actor<'raft'> {
 			this.#placement.tick(this.#core);
 			this.#watchStorage(this.#core);
 			this.#reportSynced(this.#core);
+			this.#reportQuorumContact(this.#core);
 		}
 		this.#meter.ticked(this.#isLeader);
 	}
@@ -254,6 +256,13 @@ export class RaftActor implements Actor<'raft'> {
 		if (this.#synced < Math.min(this.#dispatched, synced)) {
 			this.#synced = synced;
 			this.#outbox.post('store', { kind: 'wal_synced', upTo: synced });
+		}
+	}
+
+	#reportQuorumContact({ isLeadingWithoutQuorum }: RaftCore): void {
+		if (isLeadingWithoutQuorum !== this.#isWithoutQuorum) {
+			this.#isWithoutQuorum = isLeadingWithoutQuorum;
+			this.#outbox.post('store', { kind: 'quorum_contact', isLost: isLeadingWithoutQuorum });
 		}
 	}
 

@@ -36,6 +36,7 @@ import { type DeferredResponse, type ExecutedBatch, StoreEntries } from './entri
 import { LARGE_DELETION_KEYS, LargeEntry, largeDeletionKeysFor } from './large-entry.ts';
 import { LeaderCommands, type LeaderProposer } from './leader-commands.ts';
 import { Lessor } from './lessor/lessor.ts';
+import { UnappliedLeases } from './lessor/unapplied-leases.ts';
 import { type MaintenanceOptions, StoreMaintenance } from './maintenance.ts';
 import { prefixMetrics, StoreMeter } from './metrics.ts';
 import { StoreNotifier } from './notifier.ts';
@@ -190,6 +191,9 @@ export class StoreActor implements Actor<'store'> {
 			case 'lease_request':
 				this.#lessor.request(message);
 				break;
+			case 'quorum_contact':
+				this.#lessor.isWithoutQuorum = message.isLost;
+				break;
 			case 'quorum_free_space':
 				this.#maintenance.quota.setQuorumFreeSpace(message.roomBytes);
 				break;
@@ -230,6 +234,7 @@ export class StoreActor implements Actor<'store'> {
 		this.#commits.serve();
 		if (this.#large === null) {
 			this.#lessor.flush();
+			this.#renewDespiteWait();
 		} else {
 			this.#lessor.requests.flush();
 			this.#lessor.requests.confirmUnaffected(this.#large.unapplied);
@@ -253,6 +258,14 @@ export class StoreActor implements Actor<'store'> {
 		this.#checkpoints.tick();
 		this.#ticksBehind += this.#ports.environment.isWriteBackBehind ? 1 : 0;
 		this.#maybeCheckpoint();
+	}
+
+	/** A wait for a checkpoint can last longer than a lease, and clients give up a lease whose renewal gets no response. */
+	#renewDespiteWait(): void {
+		const { requests } = this.#lessor;
+		if (requests.awaitsApply && (this.#isBeforeLarge || this.#ports.environment.mustWait)) {
+			requests.confirmUnaffected(UnappliedLeases.of(this.#queue.batches));
+		}
 	}
 
 	#maybeCheckpoint(): void {

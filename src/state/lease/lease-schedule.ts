@@ -141,7 +141,7 @@ export class LeaseSchedule {
 		return { id: entry.id, remaining };
 	}
 
-	/** Called when the revoke command has failed. The lease stays expired, so takeExpired returns it again. */
+	/** Called when the revoke command has failed, or was not proposed. The lease stays expired, so takeExpired returns it again. */
 	cancelRevoke(id: bigint): void {
 		const entry = this.#leases.get(id);
 		if (entry?.isRevoking === true) {

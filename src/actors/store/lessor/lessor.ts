@@ -73,6 +73,8 @@ export class Lessor {
 	#leadership: Leadership | null = null;
 	/** Counts the renewals served as leader. */
 	renewals = 0;
+	/** Stops the clock of all leases. With --tuning auto, a leader can lack a quorum for longer than a TTL, without the election that would extend it. */
+	isWithoutQuorum = false;
 
 	constructor(options: LessorOptions, ports: LessorPorts) {
 		this.#options = options;
@@ -122,7 +124,7 @@ export class Lessor {
 
 	tick(): void {
 		const leadership = this.#leadership;
-		if (leadership !== null) {
+		if (leadership !== null && !this.isWithoutQuorum) {
 			leadership.schedule.tick();
 			leadership.backoffTicks = Math.max(0, leadership.backoffTicks - 1);
 			this.#expireSome(leadership);
@@ -180,15 +182,25 @@ export class Lessor {
 		}
 	}
 
-	/** Takes expired leases for one command, until the limit on leases or keys is reached. A lease is never split across commands. */
+	/**
+	 * Takes expired leases for one command, until the limit on leases or keys is reached. A lease is never split across commands. A lease whose
+	 * renewal is waiting for this member is spared, because its client is alive.
+	 */
 	#takeExpired({ schedule }: Leadership): bigint[] {
 		const ids: bigint[] = [];
+		const spared: bigint[] = [];
 		this.#ports.read((view) => {
 			let keys = 0;
+			let renewing: ReadonlySet<bigint> | null = null;
 			while (ids.length < LEASE_EXPIRIES_MAX && keys < LEASE_EXPIRY_KEYS_MAX) {
 				const lease = schedule.takeExpired();
 				if (lease === null) {
 					return;
+				}
+				renewing ??= this.requests.renewing();
+				if (renewing.has(lease.id)) {
+					spared.push(lease.id);
+					continue;
 				}
 				ids.push(lease.id);
 				LEASES.scanKeys(view, lease.id, () => {
@@ -197,6 +209,9 @@ export class Lessor {
 				});
 			}
 		});
+		for (const id of spared) {
+			schedule.cancelRevoke(id);
+		}
 		return ids;
 	}
 

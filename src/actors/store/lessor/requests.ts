@@ -52,6 +52,16 @@ export class LessorRequests {
 		this.#ports = ports;
 	}
 
+	/** True if a request has its read index, and waits for the store. */
+	get awaitsApply(): boolean {
+		return this.#granted.length > 0;
+	}
+
+	/** Returns the leases whose renewal has arrived, but has no response yet. */
+	renewing(): ReadonlySet<bigint> {
+		return new Set(this.#pending.unsorted().flatMap(({ message }) => (message.renew ? message.ids : [])));
+	}
+
 	add(message: LeaseRequestMessage): void {
 		const { length } = message.ids;
 		if (length === 0 || this.#count + length > LEASE_REQUESTS_MAX) {

@@ -10,6 +10,14 @@ export class UnappliedLeases {
 	readonly #ids = new Set<bigint>();
 	#upTo = 0;
 
+	static of(batches: readonly EntryColumns[]): UnappliedLeases {
+		const unapplied = new UnappliedLeases();
+		for (const entries of batches) {
+			unapplied.add(entries);
+		}
+		return unapplied;
+	}
+
 	/** Must be called for all unapplied entries, in log order. */
 	add({ first, payloads }: EntryColumns): void {
 		for (const payload of payloads) {

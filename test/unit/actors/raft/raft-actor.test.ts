@@ -62,16 +62,20 @@ function membershipOf(slots: readonly number[], index: number): Membership {
 class Harness {
 	posted: Posted[] = [];
 	readonly logged: (readonly [level: string, message: string, fields: unknown])[] = [];
-	readonly actor = new RaftActor(
-		{ config: CONFIG, bootstrap: BOOTSTRAP, apiWorkers: 2, watchWorkers: 1 },
-		{
-			outbox: { post: (to, message, workerId = 0) => this.#note(to, message, workerId) },
-			random: new SeededRandom(1),
-			clock: STOPPED_CLOCK,
-			storage: { probe: null },
-			logger: { log: (level, message, fields) => this.logged.push([level, message, fields]), isEnabled: () => true },
-		},
-	);
+	readonly actor: RaftActor;
+
+	constructor(config = CONFIG) {
+		this.actor = new RaftActor(
+			{ config, bootstrap: BOOTSTRAP, apiWorkers: 2, watchWorkers: 1 },
+			{
+				outbox: { post: (to, message, workerId = 0) => this.#note(to, message, workerId) },
+				random: new SeededRandom(1),
+				clock: STOPPED_CLOCK,
+				storage: { probe: null },
+				logger: { log: (level, message, fields) => this.logged.push([level, message, fields]), isEnabled: () => true },
+			},
+		);
+	}
 
 	#note(to: string, message: unknown, workerId: number): void {
 		this.posted.push({ to, message, workerId } as Posted);
@@ -438,4 +442,21 @@ test('raft actor: with automatic tuning, the silence of a leader is reported in 
 	actor.endIteration();
 	const { role, silence } = posted.findLast(({ kind }) => kind === 'role_changed');
 	deepEqual([role, silence], ['pre_candidate', 10]);
+});
+
+test('raft actor: with a longer tuned timeout, the store learns when the quorum has been silent for the configured one', () => {
+	const harness = new Harness({ ...CONFIG, tuning: { electionTicksMin: 2, electionTicksMax: 40 } });
+	const contactsAfter = (ticks: number) => {
+		for (let tick = 0; tick < ticks; tick++) {
+			harness.actor.tick();
+		}
+		return harness.iterate().flatMap(({ to, message }) => (message.kind === 'quorum_contact' ? [[to, message.isLost]] : []));
+	};
+	harness.lead();
+	harness.iterate({ kind: 'tuned', electionMilliseconds: 40_000 });
+	harness.receive(2, { kind: 'heartbeat_reply', read: 0 });
+	deepEqual(contactsAfter(CONFIG.electionTicks - 1), []);
+	deepEqual(contactsAfter(10), [['store', true]]);
+	harness.receive(2, { kind: 'heartbeat_reply', read: 0 });
+	deepEqual(contactsAfter(1), [['store', false]]);
 });

@@ -291,3 +291,53 @@ test('lessor: commands: they carry the boot ID, so that a later process of the m
 	assert.equal(decodeCommand((end as Propose).data)?.origin.boot, BOOT);
 	assert.equal((end as Propose).onlyTerm, 2);
 });
+
+test('lessor: expiry: a lease whose renewal waits for its read index is spared, and other leases expire', () => {
+	const leader = Leader.leading();
+	leader.grant(7n, 2);
+	leader.grant(8n, 2);
+	const renewal = leader.request([7n]);
+	leader.request([8n], false);
+	leader.ticks(50);
+	assert.deepEqual(leader.commitExpiries(), [[8n]]);
+	leader.confirm();
+	assert.deepEqual(leader.response(renewal)?.remaining, [2]);
+});
+
+test('lessor: expiry: a spared lease expires once its renewal has failed', () => {
+	const leader = Leader.leading();
+	leader.grant(7n, 2);
+	leader.request([7n]);
+	leader.ticks(50);
+	const [round] = leader.store.all('read_index');
+	leader.store.actor.receive({ kind: 'refused', requestId: round.requestId, code: CODES.not_leader.code });
+	leader.ticks(1);
+	assert.deepEqual(leader.commitExpiries(), [[7n]]);
+});
+
+test('lessor: expiry: the time without a quorum does not count', () => {
+	const leader = Leader.leading();
+	leader.grant(7n, 2);
+	leader.ticks(10);
+	leader.store.actor.receive({ kind: 'quorum_contact', isLost: true });
+	leader.ticks(50);
+	leader.store.actor.receive({ kind: 'quorum_contact', isLost: false });
+	leader.ticks(10);
+	assert.deepEqual(leader.commitExpiries(), []);
+	leader.ticks(1);
+	assert.deepEqual(leader.commitExpiries(), [[7n]]);
+});
+
+test('lessor: renewals: while the store waits for a checkpoint, only a lease that the queue revokes waits too', () => {
+	const leader = Leader.leading();
+	leader.grant(7n, 2);
+	leader.grant(8n, 2);
+	leader.store.environment.mustWait = true;
+	leader.commit([command({ kind: COMMAND_KIND.lease_revoke, body: pb.LeaseRevokeRequest.encode({ ID: longFromBigint(8n) }).finish() })]);
+	const renewals = [leader.request([7n]), leader.request([8n])];
+	leader.confirm(leader.applied + 1);
+	assert.deepEqual(
+		renewals.map((id) => leader.response(id)?.remaining),
+		[[2], undefined],
+	);
+});
