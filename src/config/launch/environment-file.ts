@@ -15,15 +15,11 @@ const NAME = /^[ \t]*(?:export[ \t]+)?([A-Za-z_]\w*)[ \t]*=/;
 const PART = String.raw`'[^']*'|"(?:\\[^]|[^"\\])*"|\\[^]|[^'"\\\n#]|(?<![ \t])#`;
 /** A shell would start another variable here, whereas systemd would continue the value. */
 const NEXT_NAME = String.raw`[ \t;](?:\\\n)?[A-Z_][A-Z\d_]*=`;
-const VALUE = valuePattern(PART);
-/** For systemd, quotes are ordinary characters in a value that does not begin with one. A value with a reference or a command is meant for a shell. */
-const UNQUOTED_VALUE = valuePattern(String.raw`\\[^]|[^\\\n#$\x60]|(?<![ \t])#`);
-/** A line that only a shell would use: a shebang, `set -a`, or an export without a value. */
-const SHELL_LINE = /^[ \t]*(?:#!\/|set -|export [\w \t]+$)/m;
-
-function valuePattern(part: string): RegExp {
-	return new RegExp(`^((?:(?!${NEXT_NAME})(?:${part}))*)(?:(?<=[ \t])#.*)?(?:\n|$)`);
-}
+const VALUE = new RegExp(`^((?:(?!${NEXT_NAME})(?:${PART}))*)(?:(?<=[ \t])#.*)?(?:\n|$)`);
+/** A shell removes the quotes inside an unquoted value, and systemd keeps them. A value with a reference is meant for a shell. */
+const INNER_QUOTES = /^[^'"$]+['"][^$]*$/;
+/** Unquoted JSON is meant for systemd, because a shell would not leave it valid. */
+const JSON_OBJECT = /^\{\s*"/;
 
 export function isEnvironmentFile(text: string): boolean {
 	return /^(?:export )?ETCD_\w+=/m.test(text) || NAME.test(text.split('\n').find((line) => !IGNORED.test(line)) ?? '');
@@ -33,7 +29,7 @@ export function isEnvironmentFile(text: string): boolean {
 export function readEnvironmentFile(text: string, inherited: Environment): Result<LaunchFile> {
 	const variables = new Map(Object.entries(inherited));
 	variables.delete(FLAGS_VARIABLE);
-	const isScript = SHELL_LINE.test(text);
+	const ambiguous: string[] = [];
 	/** The value of each of the file's variables, or its source text if the value is unknown. */
 	const assigned = new Map<string, string>();
 	for (let at = 0; at < text.length; ) {
@@ -44,14 +40,18 @@ export function readEnvironmentFile(text: string, inherited: Environment): Resul
 			continue;
 		}
 		const [head = '', name = ''] = NAME.exec(text.slice(at)) ?? [];
-		const rest = text.slice(at + head.length);
-		const unquoted = isScript || /^\s*export\s/.test(head) || /^[ \t]*['"]/.test(rest) ? null : UNQUOTED_VALUE.exec(rest);
-		const found = name === '' ? null : (unquoted ?? VALUE.exec(rest));
+		const found = name === '' ? null : VALUE.exec(text.slice(at + head.length));
 		if (found === null) {
 			return refuse('must be NAME=value, with matching quotes and one variable per line');
 		}
 		const raw = (found[1] ?? '').trim();
-		const value = unquoted === null ? evaluate(raw, variables) : raw.replace(/\\(?:\n|(.))/g, '$1');
+		const mayBeForSystemd = !/^\s*export\s/.test(head);
+		const isJson = mayBeForSystemd && JSON_OBJECT.test(raw);
+		const value = isJson ? raw : evaluate(raw, variables);
+		// The quotes of any variable matter if they span lines, which may set options.
+		if (mayBeForSystemd && !isJson && INNER_QUOTES.test(raw) && (isOptionVariable(name) || raw.includes('\n'))) {
+			ambiguous.push(name);
+		}
 		if (value === null && (name === FLAGS_VARIABLE || isOptionVariable(name))) {
 			return refuse(`${name} depends on a command or a variable that is unknown here: write its value in single quotes`);
 		}
@@ -67,6 +67,7 @@ export function readEnvironmentFile(text: string, inherited: Environment): Resul
 			.filter(([, value]) => !flagsText.includes(value))
 			.filter(holdsFlags)
 			.map(([name]) => name),
+		ambiguous,
 	});
 }
 

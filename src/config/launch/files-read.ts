@@ -30,10 +30,14 @@ export function optionLabels({ argv, environment }: Invocation): readonly string
 	return [...labels, ...variables.filter(isOptionVariable)];
 }
 
-/** True if most top-level keys are options. One is not enough, because the files of Compose, Helm and Patroni have keys such as `name` too. */
+/**
+ * True if a top-level key is an option with a hyphen, or if most keys are options or their misspellings with underscores. The files of Compose, Helm
+ * and Patroni have keys such as `name` too, and etcd ignores the keys that it does not know.
+ */
 export function isYamlOfEtcd(text: string): boolean {
 	const parsed = text.length <= FILE_CHARACTERS_MAX ? parseYaml(text) : null;
 	const root = parsed?.ok === true ? parsed.value.root : null;
 	const keys = isObject(root) ? Object.keys(root) : (text.match(/^[\w-]+(?=:)/gm) ?? []);
-	return keys.filter((key) => isFileKey(currentName(key))).length > keys.length / 2;
+	const options = keys.filter((key) => isFileKey(currentName(key.replaceAll('_', '-'))));
+	return options.some((key) => key.includes('-')) || options.length > keys.length / 2;
 }

@@ -9,6 +9,8 @@ export interface Invocation {
 export interface LaunchFile extends Invocation {
 	/** Variables that appear to hold flags, which were not read. */
 	readonly unread: readonly string[];
+	/** Variables that were read as a shell would, although systemd would give them another value. */
+	readonly ambiguous: readonly string[];
 }
 
 /** Clients such as Calico use these names for their own settings. */

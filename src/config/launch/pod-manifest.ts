@@ -37,7 +37,7 @@ export function readPodManifest({ kind, spec }: JsonObject, exported: Environmen
 	if (argv.length < args.length || unknown.some(isOptionVariable)) {
 		return badConfig(`the values of these variables are unknown here: ${unknown.join(', ')}: export those that have valueFrom`);
 	}
-	return good({ argv, environment: Object.fromEntries(variables), unread: [] });
+	return good({ argv, environment: Object.fromEntries(variables), unread: [], ambiguous: [] });
 }
 
 /** As in Kubernetes, $$ is a dollar sign, and a reference to an undeclared variable stays as it is. The result is undefined if it cannot be known. */

@@ -40,7 +40,10 @@ export function resolveLaunchFile(given: Invocation, readFile: ReadFile): Result
 	const labels = optionLabels(read.value);
 	const inherited = optionLabels({ argv: [], environment }).filter((name) => !labels.includes(name));
 	const others = [...flags.value.own.filter(({ name }) => name !== 'config-file'), ...flags.value.foreign];
-	const unchecked = read.value.unread.map((name) => `the flags in ${name} (in ${path}): if etcd gets them, append them to this command`);
+	const unchecked = [
+		...read.value.unread.map((name) => `the flags in ${name} (in ${path}): if etcd gets them, append them to this command`),
+		...read.value.ambiguous.map((name) => `the quotes inside ${name} (in ${path}): they were removed, as by a shell, but systemd keeps them`),
+	];
 	if (labels.length > 0 && labels.every((label) => SHARED_WITH_CLIENTS.test(label))) {
 		unchecked.push(`${path} may be a client's file, because it sets only ${labels.join(', ')}`);
 	}

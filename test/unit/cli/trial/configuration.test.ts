@@ -210,18 +210,28 @@ test("trial: configuration: a mistake in etcd's YAML file is a blocker", async (
 	}
 });
 
-test('trial: configuration: quotes inside an unquoted value are kept, unless the line is meant for a shell', async () => {
-	const cases = {
-		'ETCD_NAME=a"b"': 'a"b"',
-		"A=it's\nETCD_NAME=a\nB=it's": 'a',
-		'export ETCD_NAME=a"b"': 'ab',
-		'set -a\nETCD_NAME=a"b"': 'ab',
-		'B=b\nETCD_NAME=a"$B"': 'ab',
-		'DAEMON_ARGS=--name "a b"': 'a b',
-	};
-	for (const [text, name] of Object.entries(cases)) {
-		assert.equal((await checkText(text)).config.name, name);
+test("trial: configuration: etcd's YAML file is recognized although half of its keys are unknown", async () => {
+	for (const text of ['name: a\ndata_dir: b', 'wal-dir: a\ncolor: red\nsize: 1']) {
+		assert.match((await checkText(text)).blockers.join(), /unknown key/);
 	}
+});
+
+test('trial: configuration: inner quotes are removed as by a shell, and are not checked if systemd could read the line', async () => {
+	const cases = [
+		['ETCD_NAME=a"b"', 'ab', 'ETCD_NAME'],
+		["ETCD_NAME=a\nA=it's\nETCD_NAME=b\nB=it's", 'a', 'A'],
+		['export ETCD_NAME=a"b"', 'ab'],
+		['B=b\nETCD_NAME=a"$B"', 'ab'],
+		['B=a"b c"\nexport ETCD_NAME="$B"', 'ab c'],
+		['DAEMON_ARGS=--name="a"', 'a'],
+	];
+	for (const [text, name, ambiguous] of cases) {
+		const { config, unchecked } = await checkText(text);
+		assert.deepEqual([config.name, /the quotes inside (\w+)/.exec(unchecked.join())?.[1]], [name, ambiguous], text);
+	}
+});
+
+test('trial: configuration: unquoted JSON keeps its quotes, as under systemd', async () => {
 	assert.deepEqual(
 		(await checkText('ETCD_ENABLE_LOG_ROTATION=true\nETCD_LOG_OUTPUTS=a.log\nETCD_LOG_ROTATION_CONFIG_JSON={"maxsize": 100}')).blockers,
 		[],
