@@ -8,7 +8,6 @@ import { runToCompletion, type Steps } from '../../base/jobs/steps.ts';
 import type { Metric } from '../../base/metric.ts';
 import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { Inbox } from '../../protocol/routes.ts';
-import { UnappliedLeases } from './lessor/unapplied-leases.ts';
 
 export interface LargeEntryPorts {
 	readonly executor: Executor;
@@ -32,7 +31,6 @@ export function largeDeletionKeysFor(freeBytes: number): number {
 const HANDLED_MEANWHILE: ReadonlySet<Inbox<'store'>['kind']> = new Set(['apply', 'wal_synced', 'await_store', 'lease_request', 'read_granted']);
 
 export class LargeEntry {
-	readonly unapplied = new UnappliedLeases();
 	/** The store's metrics from before the entry. */
 	readonly metrics: readonly Metric[];
 	readonly #steps: Steps<void>;

@@ -36,7 +36,6 @@ import { type DeferredResponse, type ExecutedBatch, StoreEntries } from './entri
 import { LARGE_DELETION_KEYS, LargeEntry, largeDeletionKeysFor } from './large-entry.ts';
 import { LeaderCommands, type LeaderProposer } from './leader-commands.ts';
 import { Lessor } from './lessor/lessor.ts';
-import { UnappliedLeases } from './lessor/unapplied-leases.ts';
 import { type MaintenanceOptions, StoreMaintenance } from './maintenance.ts';
 import { prefixMetrics, StoreMeter } from './metrics.ts';
 import { StoreNotifier } from './notifier.ts';
@@ -234,10 +233,12 @@ export class StoreActor implements Actor<'store'> {
 		this.#commits.serve();
 		if (this.#large === null) {
 			this.#lessor.flush();
-			this.#renewDespiteWait();
 		} else {
 			this.#lessor.requests.flush();
-			this.#lessor.requests.confirmUnaffected(this.#large.unapplied);
+		}
+		// A large entry or a wait for a checkpoint can outlast a lease, and clients give up a lease whose renewal gets no response.
+		if (this.#lessor.requests.awaitsApply && (this.#large !== null || this.#isBeforeLarge || this.#ports.environment.mustWait)) {
+			this.#lessor.requests.confirmUnaffected(this.#queue.unappliedLeases());
 		}
 	}
 
@@ -258,14 +259,6 @@ export class StoreActor implements Actor<'store'> {
 		this.#checkpoints.tick();
 		this.#ticksBehind += this.#ports.environment.isWriteBackBehind ? 1 : 0;
 		this.#maybeCheckpoint();
-	}
-
-	/** A wait for a checkpoint can last longer than a lease, and clients give up a lease whose renewal gets no response. */
-	#renewDespiteWait(): void {
-		const { requests } = this.#lessor;
-		if (requests.awaitsApply && (this.#isBeforeLarge || this.#ports.environment.mustWait)) {
-			requests.confirmUnaffected(UnappliedLeases.of(this.#queue.batches));
-		}
 	}
 
 	#maybeCheckpoint(): void {
@@ -386,7 +379,6 @@ export class StoreActor implements Actor<'store'> {
 	#enqueue(message: Apply): void {
 		assert(!this.#snapshots.hasReceived, () => `received entry ${message.first} before the pending snapshot was installed`);
 		this.#queue.push(message);
-		this.#large?.unapplied.add(message);
 	}
 
 	/** Applies the queued entries up to the first large one, or until they must wait for a checkpoint. */
@@ -424,9 +416,6 @@ export class StoreActor implements Actor<'store'> {
 			this.#snapshots.write(this.#applied);
 		};
 		this.#large = new LargeEntry(this.#executeLarge(this.#queue.head()), this.metrics(), { executor: this.#ports.executor, finished });
-		for (const entries of this.#queue.batches) {
-			this.#large.unapplied.add(entries);
-		}
 	}
 
 	*#executeLarge(entry: EntryColumns): Steps<void> {
