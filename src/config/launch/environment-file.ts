@@ -2,6 +2,8 @@
  * Parses a file of NAME=value lines, such as Debian's /etc/default/etcd or Kubespray's /etc/etcd.env. It accepts the syntax of both systemd and the
  * shell, but runs no command. Node's util.parseEnv would cut a value at any #, and skip a malformed line without an error.
  */
+import { isObject } from '../../base/json.ts';
+import { orNull } from '../../base/reason.ts';
 import type { Environment } from '../read-environment.ts';
 import { badConfig, good, type Result } from '../setting.ts';
 import { isOptionVariable, type LaunchFile, VALUE_CHARACTERS_MAX } from './invocation.ts';
@@ -18,8 +20,6 @@ const NEXT_NAME = String.raw`[ \t;](?:\\\n)?[A-Z_][A-Z\d_]*=`;
 const VALUE = new RegExp(`^((?:(?!${NEXT_NAME})(?:${PART}))*)(?:(?<=[ \t])#.*)?(?:\n|$)`);
 /** A shell removes the quotes inside an unquoted value, and systemd keeps them. A value with a reference is meant for a shell. */
 const INNER_QUOTES = /^[^'"$]+['"][^$]*$/;
-/** Unquoted JSON is meant for systemd, because a shell would not leave it valid. */
-const JSON_OBJECT = /^\{\s*"/;
 
 export function isEnvironmentFile(text: string): boolean {
 	return /^(?:export )?ETCD_\w+=/m.test(text) || NAME.test(text.split('\n').find((line) => !IGNORED.test(line)) ?? '');
@@ -46,7 +46,8 @@ export function readEnvironmentFile(text: string, inherited: Environment): Resul
 		}
 		const raw = (found[1] ?? '').trim();
 		const mayBeForSystemd = !/^\s*export\s/.test(head);
-		const isJson = mayBeForSystemd && JSON_OBJECT.test(raw);
+		// Unquoted JSON is meant for systemd, because a shell would not leave it valid.
+		const isJson = mayBeForSystemd && isObject(orNull(() => JSON.parse(raw)));
 		const value = isJson ? raw : evaluate(raw, variables);
 		// The quotes of any variable matter if they span lines, which may set options.
 		if (mayBeForSystemd && !isJson && INNER_QUOTES.test(raw) && (isOptionVariable(name) || raw.includes('\n'))) {
