@@ -82,13 +82,15 @@ test('dashboard alerts: measured: malformed requests are only a notice', () => {
 	assert.deepEqual(found([], failures('Internal')), ['etcdHighNumberOfFailedGRPCRequests notice']);
 });
 
-test('dashboard alerts: measured: missed deadlines are a warning only if a request was slow', () => {
-	const missed = (fast: number) => [
-		...failures('DeadlineExceeded'),
-		...buckets('grpc_server_handling_seconds', PUT, { '0.1': fast, '5': 50, '+Inf': 50 }),
-	];
-	assert.deepEqual(found([], missed(50)), ['etcdHighNumberOfFailedGRPCRequests notice']);
-	assert.deepEqual(found([], missed(47)), ['etcdHighNumberOfFailedGRPCRequests warning']);
+test('dashboard alerts: measured: missed deadlines are a warning only if several calls of their method were slow', () => {
+	const grant = PUT.replace('KV', 'Lease').replace('Put', 'LeaseGrant');
+	const missed = (failing: string, slow: string, count: number) =>
+		found([], [...failures('DeadlineExceeded', failing), ...buckets('grpc_server_handling_seconds', slow, { '0.5': 50 - count, '+Inf': 50 })]).filter(
+			(name) => name.includes('FailedGRPC'),
+		);
+	assert.deepEqual(missed(PUT, PUT, 2), ['etcdHighNumberOfFailedGRPCRequests notice']);
+	assert.deepEqual(missed(PUT, grant, 3), ['etcdHighNumberOfFailedGRPCRequests notice']);
+	assert.deepEqual(missed(grant, grant, 3), ['etcdHighNumberOfFailedGRPCRequests warning']);
 });
 
 test("dashboard alerts: measured: a learner's refusals are only a notice", () => {
