@@ -52,6 +52,8 @@ const REVOCATIONS: Readonly<Record<string, Revocation>> = {
 interface Subject {
 	readonly clients: readonly AuthClient[];
 	readonly root: string;
+	/** Another error for a write that overlaps the revocation. */
+	readonly alsoInFlight?: RegExp;
 }
 
 let cluster: Cluster;
@@ -62,6 +64,8 @@ let etcdSubject: Subject;
 before(async () => {
 	[cluster, etcd] = await Promise.all([startCluster(3, CHEAP), startEtcd(CHEAP)]);
 	[quorateSubject, etcdSubject] = await Promise.all([subjectOf(cluster.members), subjectOf([etcd])]);
+	// etcd deletes a user before it drops the user's tokens. A write that arrives in between has a valid token, but no permission.
+	etcdSubject = { ...etcdSubject, alsoInFlight: DENIED };
 });
 
 after(async () => {
@@ -153,7 +157,7 @@ async function refusalOfWatch(client: AuthClient, token: string, prefix: string)
 	}
 }
 
-async function checkRevocation({ clients, root }: Subject, name: string, { method, request, refusal }: Revocation): Promise<void> {
+async function checkRevocation({ clients, root, alsoInFlight }: Subject, name: string, { method, request, refusal }: Revocation): Promise<void> {
 	const first = firstOf(clients);
 	const prefix = `${name}/`;
 	await first.addOwner(name, 'password', prefix, root);
@@ -168,7 +172,9 @@ async function checkRevocation({ clients, root }: Subject, name: string, { metho
 	const atOnce = await refusalOfWatch(first, token, prefix);
 	const ends = await Promise.all(writers.map(({ ended }) => ended));
 	for (const [i, client] of clients.entries()) {
-		assert.match(ends[i]?.message ?? '', refusal, 'a write is rejected with the expected error');
+		const { message } = ends[i];
+		assert.ok(refusal.test(message) || alsoInFlight?.test(message), `a write is rejected with the expected error, got ${message}`);
+		assert.match((await client.put(prefix, token)).message, refusal, 'a later write is rejected with the expected error');
 		assert.equal((await client.get('other', root)).status, 0);
 		assert.match((await client.get(prefix, token)).message, refusal, 'a read is rejected with the expected error');
 		assert.notEqual(await refusalOfWatch(client, token, prefix), 'allowed', 'a new watch is rejected');
