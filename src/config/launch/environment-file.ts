@@ -2,7 +2,6 @@
  * Parses a file of NAME=value lines, such as Debian's /etc/default/etcd or Kubespray's /etc/etcd.env. It accepts the syntax of both systemd and the
  * shell, but runs no command. Node's util.parseEnv would cut a value at any #, and skip a malformed line without an error.
  */
-import { isObject } from '../../base/json.ts';
 import { orNull } from '../../base/reason.ts';
 import type { Environment } from '../read-environment.ts';
 import { badConfig, good, type Result } from '../setting.ts';
@@ -47,7 +46,7 @@ export function readEnvironmentFile(text: string, inherited: Environment): Resul
 		const raw = (found[1] ?? '').trim();
 		const mayBeForSystemd = !/^\s*export\s/.test(head);
 		// Unquoted JSON is meant for systemd, because a shell would not leave it valid.
-		const isJson = mayBeForSystemd && isObject(orNull(() => JSON.parse(raw)));
+		const isJson = mayBeForSystemd && raw.startsWith('{') && orNull(() => JSON.parse(raw)) !== null;
 		const value = isJson ? raw : evaluate(raw, variables);
 		// The quotes of any variable matter if they span lines, which may set options.
 		if (mayBeForSystemd && !isJson && INNER_QUOTES.test(raw) && (isOptionVariable(name) || raw.includes('\n'))) {
