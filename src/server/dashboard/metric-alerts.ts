@@ -1,8 +1,8 @@
 /**
  * The alerts and notices that depend on rates and latencies. They compare the first and the last of a member's recent scrapes (alert-metrics.ts).
  *
- * None of the alerts is critical, because a critical alert fails `top`, `explain` and `upgrade --check`. Any alert fails `doctor`, so whatever the
- * clients of a healthy cluster can cause is only a notice.
+ * None of the alerts is critical. In every release, a critical alert fails `top`, `explain` and `upgrade --check`, and one client with a short
+ * deadline is enough to make requests fail.
  */
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { showBytes, showMs } from '../../clients/status/format.ts';
@@ -16,10 +16,9 @@ interface Span {
 	readonly last: Scrape;
 }
 
-/** A kind of failure. */
+/** A kind of failure, with its gRPC status codes. */
 interface Failures {
-	/** `code` is the name of a gRPC status, and `method` is `service/method`. */
-	readonly matches: (code: string, method: string) => boolean;
+	readonly codes: ReadonlySet<string>;
 	readonly verb: string;
 	readonly causes: string;
 }
@@ -32,18 +31,16 @@ const FAILED_CALLS_MIN = 3;
 /** An alert about failures ends this long after the last one. A client whose requests time out fails once in about seven seconds. */
 const FAILURE_AGE_MILLISECONDS_MAX = 10_000;
 const SERVER_FAILURES: Failures = {
-	matches: (code) => ['Unknown', 'Unavailable', 'DataLoss', 'DeadlineExceeded'].includes(code),
+	codes: new Set(['Unknown', 'Internal', 'Unavailable', 'DataLoss', 'DeadlineExceeded']),
 	verb: 'failing',
-	causes: 'a missing leader, a slow quorum, or an overloaded member',
+	causes: "a missing leader, a slow quorum, an overloaded member, or a client's short deadline",
 };
-/** A healthy member returns these too. Internal means a malformed request. A full store has its own alert. */
+/** A healthy member returns these too. A full store has its own alert. */
 const REJECTIONS: Failures = {
-	matches: (code) => ['FailedPrecondition', 'ResourceExhausted', 'Internal'].includes(code),
+	codes: new Set(['FailedPrecondition', 'ResourceExhausted']),
 	verb: 'rejected',
-	causes: "an exceeded quota, a tenant's limit, a very short deadline, a request to a learner, or a request to create something that exists",
+	causes: "an exceeded quota, a tenant's limit, or a request to create something that exists",
 };
-/** In seconds. Missed deadlines are the cluster's fault only if several calls of their method have lasted longer than this. */
-const SHORT_DEADLINE_BUCKET = '0.5';
 const CALL_MILLISECONDS = 150;
 /** Among fewer than a hundred observations, a single slow one would determine the p99. */
 const SLOW_TOLERATED = 5;
@@ -73,7 +70,7 @@ export function metricAlerts(member: MemberRow, scrapes: readonly Scrape[]): rea
 	const rates = isLong(span)
 		? [...disks(member, span), ...backgroundWrites(member, span), ...proposals(member, span), ...logArchive(member, span.last)]
 		: [];
-	return [...failedCalls(member, scrapes, failuresOf(member, span).ofServer), ...rates];
+	return [...failedCalls(member, scrapes, SERVER_FAILURES), ...rates];
 }
 
 /** The most important kind comes first. */
@@ -84,40 +81,19 @@ export function metricNotices(members: readonly MemberRow[], scrapes: Scrapes): 
 		return span !== null && isLong(span) ? [{ member, own, span, middle: own[Math.floor(own.length / 2)] ?? span.last }] : [];
 	});
 	return [
-		...measured.flatMap(({ member, own, span }) => failedCalls(member, own, failuresOf(member, span).ofClients)),
+		...measured.flatMap(({ member, own }) => failedCalls(member, own, REJECTIONS)),
 		...measured.flatMap(({ member, span }) => slowCalls(member, span)),
 		...measured.flatMap(({ member, span, middle }) => growth(member, span, middle)),
 		...members.flatMap(fragmented),
 	];
 }
 
-/** Two statuses can have either cause. A learner rejects older clients with Unavailable, and a deadline can be too short for any server. */
-function failuresOf({ learner }: MemberRow, span: Span): Readonly<Record<'ofServer' | 'ofClients', Failures>> {
-	const fast = callsWithin(SHORT_DEADLINE_BUCKET, span);
-	const slowMethods = [...callsWithin('+Inf', span)]
-		.filter(([method, calls]) => calls - (fast.get(method) ?? 0) >= FAILED_CALLS_MIN)
-		.map(([method]) => method);
-	const isHarmless: Failures['matches'] = (code, method) =>
-		code === 'DeadlineExceeded' ? !slowMethods.includes(method) : learner && code === 'Unavailable';
-	return {
-		ofServer: { ...SERVER_FAILURES, matches: (code, method) => SERVER_FAILURES.matches(code, method) && !isHarmless(code, method) },
-		ofClients: { ...REJECTIONS, matches: (code, method) => REJECTIONS.matches(code, method) || isHarmless(code, method) },
-	};
-}
-
-/** Counts the calls of each `service/method` in one bucket of their durations. */
-function callsWithin(bound: string, { first, last }: Span): ReadonlyMap<string, number> {
-	return increases(first, last, 'grpc_server_handling_seconds_bucket', ({ le, grpc_service, grpc_method }) =>
-		le === bound ? `${grpc_service}/${grpc_method}` : null,
-	);
-}
-
 /** True if any request has failed recently, even if too few have for an alert. */
-export function hasFailedCalls(scrapes: readonly Scrape[], { matches }: Failures = SERVER_FAILURES): boolean {
+export function hasFailedCalls(scrapes: readonly Scrape[], { codes }: Failures = SERVER_FAILURES): boolean {
 	const now = scrapes.at(-1)?.at ?? 0;
 	const first = scrapes.findLastIndex(({ at }) => now - at >= FAILURE_AGE_MILLISECONDS_MAX);
 	const span = spanOf(scrapes.slice(Math.max(0, first)));
-	return span !== null && [...requestsOf(span, matches).values()].some((calls) => calls > 0);
+	return span !== null && [...requestsOf(span, codes).values()].some((calls) => calls > 0);
 }
 
 function spanOf(scrapes: readonly Scrape[]): Span | null {
@@ -130,29 +106,28 @@ function isLong({ first, last }: Span): boolean {
 }
 
 /** Counts calls by `service/method`. Streams, locks and elections are left out, because they normally last until a deadline or a disconnect. */
-function callsOf({ first, last }: Span, matches: Failures['matches'] | null = null): ReadonlyMap<string, number> {
-	return increases(first, last, 'grpc_server_handled_total', ({ grpc_type, grpc_service = '', grpc_method, grpc_code = '' }) => {
-		const method = `${grpc_service}/${grpc_method}`;
-		return grpc_type === 'unary' && grpc_service.startsWith('etcdserverpb.') && (matches?.(grpc_code, method) ?? true) ? method : null;
-	});
+function callsOf({ first, last }: Span, codes: ReadonlySet<string> | null = null): ReadonlyMap<string, number> {
+	return increases(first, last, 'grpc_server_handled_total', ({ grpc_type, grpc_service = '', grpc_method, grpc_code = '' }) =>
+		grpc_type === 'unary' && grpc_service.startsWith('etcdserverpb.') && (codes?.has(grpc_code) ?? true) ? `${grpc_service}/${grpc_method}` : null,
+	);
 }
 
 /** Like `callsOf`, with the requests for v2 keys. Their failures have the status 5xx, and count as Unavailable. */
-function requestsOf(span: Span, matches: Failures['matches'] | null = null): ReadonlyMap<string, number> {
-	const isCounted = (outcome: string): boolean => matches === null || (outcome === 'failed' && matches('Unavailable', V2_KEYS));
+function requestsOf(span: Span, codes: ReadonlySet<string> | null = null): ReadonlyMap<string, number> {
+	const isCounted = (outcome: string): boolean => codes === null || (outcome === 'failed' && codes.has('Unavailable'));
 	const v2 = increases(span.first, span.last, 'quorate_v2_responses_total', ({ outcome = '' }) => (isCounted(outcome) ? V2_KEYS : null));
-	return new Map([...callsOf(span, matches), ...v2]);
+	return new Map([...callsOf(span, codes), ...v2]);
 }
 
 /** Raises one alert for all affected methods, because they usually have one cause. */
 function failedCalls(member: MemberRow, scrapes: readonly Scrape[], failures: Failures): readonly Alert[] {
-	const { matches, verb, causes } = failures;
+	const { codes, verb, causes } = failures;
 	const span = spanOf(scrapes);
 	if (span === null || !hasFailedCalls(scrapes, failures)) {
 		return [];
 	}
 	const all = requestsOf(span);
-	const failing = [...requestsOf(span, matches)]
+	const failing = [...requestsOf(span, codes)]
 		.map(([method, failed]) => ({ method, failed, share: failed / (all.get(method) ?? failed) }))
 		.filter(({ failed, share }) => failed >= FAILED_CALLS_MIN && share > FAILED_SHARE);
 	if (failing.length === 0) {

@@ -40,6 +40,8 @@ export interface ClusterPorts {
 
 /** Several events are needed to detect a slow disk. */
 const EVENTS_MIN = 3;
+/** These alerts are only notices here. One client with a short deadline can raise them, and must not change the exit code for a healthy cluster. */
+const FAILED_REQUESTS: ReadonlySet<string> = new Set(['etcdHighNumberOfFailedGRPCRequests', 'etcdHighNumberOfFailedHTTPRequests']);
 const OK = 200;
 const NOT_FOUND = 404;
 const UNAVAILABLE = 503;
@@ -63,6 +65,7 @@ export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
 	});
 	const alerts = judgeAlerts({ state, responding: new Set(responding.map(({ id }) => id)), own: results.flatMap(({ own }) => own ?? []) });
 	const own = combined(
+		{ ...PASSED, notices: alerts.filter(({ name }) => FAILED_REQUESTS.has(name)) },
 		checked(judgeAddresses(members)),
 		...members.map(uncheckedAddon),
 		...members.map(uncheckedStatus),
@@ -77,7 +80,8 @@ export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
 		{ findings: [...judgeDifferences(reports)], unseen: uncheckedOptions(facts) },
 		await compareStores({ state, samples }, new Map(urls), ports.hash),
 	);
-	const findings = withStarvedMembers(mergeFindings(alerts, own.findings), members, facts);
+	const problems = alerts.filter(({ name }) => !FAILED_REQUESTS.has(name));
+	const findings = withStarvedMembers(mergeFindings(problems, own.findings), members, facts);
 	return { seen: `${members.length} ${members.length === 1 ? 'member' : 'members'}`, ...own, findings };
 }
 

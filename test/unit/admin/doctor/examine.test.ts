@@ -62,3 +62,17 @@ test('doctor: cluster: the first report of the member that sends the events is a
 	});
 	assert.equal(state.members[0].state?.version, '0.2.0');
 });
+
+test('doctor: cluster: failed requests are a notice, and failed proposals are a finding', async () => {
+	const names = ['etcdHighNumberOfFailedGRPCRequests', 'etcdHighNumberOfFailedHTTPRequests', 'etcdHighNumberOfFailedProposals'];
+	const alerts = names.map((name) => ({ name, severity: 'warning', member: null, what: '', cause: '', remedy: '' }));
+	const { findings, notices } = await examineCluster({
+		events: async function* () {
+			for (;;) {
+				yield { members: [], alerts, notices: [], causes: [] };
+			}
+		},
+		endpoints: [],
+	});
+	assert.deepEqual([notices.map(({ name }) => name), findings.map(({ name }) => name)], [names.slice(0, 2), names.slice(2)]);
+});

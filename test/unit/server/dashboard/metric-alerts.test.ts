@@ -12,17 +12,7 @@ function cluster(state: Partial<MemberState> = {}): ClusterState {
 	const counters = { lastIndex: 0, commit: 0, applied: 0, revision: 0, fileBytes: 100, usedBytes: 100, quotaBytes: 1_000 * MEBIBYTE };
 	const lists = { alarms: [], links: [], progress: [], elections: [], slow: { minute: [], hour: [] }, metrics: [] };
 	const memberState: MemberState = { id: 'a', ...identity, ...counters, ...lists, ...state };
-	const member = {
-		id: 'a',
-		name: 'm1',
-		peerUrls: [],
-		clientUrls: [],
-		learner: memberState.learner,
-		isSelf: true,
-		state: memberState,
-		ageMs: 0,
-		isStale: false,
-	};
+	const member = { id: 'a', name: 'm1', peerUrls: [], clientUrls: [], learner: false, isSelf: true, state: memberState, ageMs: 0, isStale: false };
 	return { clusterId: 'c', at: 0, writes: false, members: [member], alerts: [], causes: [] };
 }
 
@@ -76,26 +66,6 @@ test('dashboard alerts: measured: failures that have ended are not reported afte
 test("dashboard alerts: measured: a client's own errors are only a notice, and a lock that times out is nothing", () => {
 	assert.deepEqual(found([], failures('FailedPrecondition')), ['etcdHighNumberOfFailedGRPCRequests notice']);
 	assert.deepEqual(found([], failures('DeadlineExceeded', 'grpc_type="unary",grpc_service="v3lockpb.Lock",grpc_method="Lock"')), []);
-});
-
-test('dashboard alerts: measured: malformed requests are only a notice', () => {
-	assert.deepEqual(found([], failures('Internal')), ['etcdHighNumberOfFailedGRPCRequests notice']);
-});
-
-test('dashboard alerts: measured: missed deadlines are a warning only if several calls of their method were slow', () => {
-	const grant = PUT.replace('KV', 'Lease').replace('Put', 'LeaseGrant');
-	const missed = (failing: string, slow: string, count: number) =>
-		found([], [...failures('DeadlineExceeded', failing), ...buckets('grpc_server_handling_seconds', slow, { '0.5': 50 - count, '+Inf': 50 })]).filter(
-			(name) => name.includes('FailedGRPC'),
-		);
-	assert.deepEqual(missed(PUT, PUT, 2), ['etcdHighNumberOfFailedGRPCRequests notice']);
-	assert.deepEqual(missed(PUT, grant, 3), ['etcdHighNumberOfFailedGRPCRequests notice']);
-	assert.deepEqual(missed(grant, grant, 3), ['etcdHighNumberOfFailedGRPCRequests warning']);
-});
-
-test("dashboard alerts: measured: a learner's refusals are only a notice", () => {
-	const names = found([], failures('Unavailable'), { learner: true }).filter((name) => name.includes('FailedGRPC'));
-	assert.deepEqual(names, ['etcdHighNumberOfFailedGRPCRequests notice']);
 });
 
 test('dashboard alerts: measured: a cause precedes the failed requests', () => {
