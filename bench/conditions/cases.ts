@@ -5,7 +5,7 @@ import { CASES as DISK_CASES } from '../disk/cases.ts';
 import { Subject } from '../disk/subject.ts';
 import type { SessionOptions } from '../harness/session.ts';
 import { cachedAndEvicted } from './evicted-wal.ts';
-import { catchUp, failOver, healPartition, NEARBY, SHORT_LOG } from './faults.ts';
+import { catchUp, failOver, healPartition, loseMachine, NEARBY, SHORT_LOG } from './faults.ts';
 import { onSlowCores, SLOW_LOADS, warmEveryWorker } from './slow-cores.ts';
 import {
 	busyThrottled,
@@ -34,6 +34,7 @@ export interface Case extends Pick<SessionOptions, 'members' | 'hasTls' | 'hasPa
 	readonly compared?: readonly [System, ...System[]];
 	/** Throws if this machine cannot run the case. */
 	readonly checkMachine?: () => void;
+	/** For quorate only. etcd keeps its defaults. */
 	readonly flags?: readonly string[];
 	/** If true, the case mostly waits, so its systems are measured at the same time. */
 	readonly isConcurrent?: boolean;
@@ -80,6 +81,7 @@ export const CASES = {
 	'thin-entries-tls-lan': withTlsAndLan(thin('entries')),
 	'thin-snapshot-tls-lan': withTlsAndLan(thin('snapshot')),
 	failover: { ...NETWORK, systems: ['etcd', ...RELEASES], prepare: warmKeys(1), steps: { cut: failOver('cut'), kill: failOver('kill') } },
+	'lost-machine': { ...NETWORK, systems: COMPARED, flags: ['--tuning=auto'], prepare: warmKeys(1), steps: { auto: loseMachine } },
 	partition: { ...NETWORK, systems: RELEASES, isConcurrent: true, steps: { heal: healPartition } },
 	distance: {
 		...NETWORK,

@@ -116,7 +116,7 @@ async function runCase(name: CaseName, options: Options, report: Report): Promis
 async function open(each: Case, name: System, { baseline, dataRoot }: Options): Promise<Session> {
 	const [build = '', workers] = name.split('/');
 	const [placement = '', release] = build.split('-').reverse();
-	const flags = [...(each.flags ?? []), ...(workers === undefined ? [] : [`--api-workers=${workers}`])];
+	const flags = name === 'etcd' ? [] : [...(each.flags ?? []), ...(workers === undefined ? [] : [`--api-workers=${workers}`])];
 	const system = release === undefined ? placement : `${placement}@${baseline ?? (await releaseFolder(LAST_RELEASE))}`;
 	const member = (index: number) => ({ flags, system: release === 'mixed' && index === 0 ? placement : system });
 	return openSession({ ...each, name, system, dataRoot, member });

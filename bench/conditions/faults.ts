@@ -11,6 +11,8 @@ import type { Measured } from '../harness/results.ts';
 import { latenciesOf } from '../harness/sample.ts';
 import { type Session, secondsOf } from '../harness/session.ts';
 import { KEYS } from '../latency/requests.ts';
+import { LOST_SECONDS } from '../leadership/failover.ts';
+import { Trial } from '../leadership/trial.ts';
 import { networkOf, onLinks, type Step } from './steps.ts';
 
 interface Backlog {
@@ -34,7 +36,8 @@ const CATCH_UP_MS_MAX = 75_000;
 const INACTIVE_AFTER_MS = 3_000;
 const POLL_MS = 25;
 
-export function failOver(fault: 'kill' | 'cut'): Step {
+/** The leader returns `awaySeconds` after the failover. */
+export function failOver(fault: 'kill' | 'cut', awaySeconds = 0): Step {
 	return async (session) => {
 		const { cluster } = session;
 		const network = networkOf(session);
@@ -46,6 +49,7 @@ export function failOver(fault: 'kill' | 'cut'): Step {
 			await (await cluster.successor(leader)).put();
 			await pause(300);
 		});
+		await pause(1_000 * awaySeconds);
 		await network.shape(NEARBY);
 		if (fault === 'kill') {
 			leader.launch();
@@ -54,6 +58,13 @@ export function failOver(fault: 'kill' | 'cut'): Step {
 		return { figures: { longestGap }, errors };
 	};
 }
+
+/** With --tuning=auto, a leader that returns soon has only stalled, and the timeout rises. A lost machine stays away for longer. */
+export const loseMachine: Step = async (session, scale) => {
+	await networkOf(session).shape(NEARBY);
+	await new Trial(session).untilTuned({ system: session.name, flags: (session.member.options.flags ?? []).join(' ') });
+	return failOver('cut', LOST_SECONDS)(session, scale);
+};
 
 /** Cuts off the leader for a minute, and measures from the repair until that member is current. */
 export const healPartition: Step = async (session, scale) => {

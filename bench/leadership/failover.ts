@@ -23,7 +23,7 @@ const ATTEMPTS_MAX = 5;
 /** etcd holds a lost proposal for 7 s and then fails it. A request that is still in flight after this time is one of those. */
 const ETCD_DRAIN_SECONDS = 0.3;
 /** A lost machine stays away for longer than any default election timeout. A leader that returns sooner has only stalled (noise.ts). */
-const LOST_SECONDS = 3;
+export const LOST_SECONDS = 3;
 const CUT = { ...NO_DELAY, isCut: true };
 
 export const KILL: Fault = {

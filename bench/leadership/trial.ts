@@ -92,7 +92,7 @@ export class Trial {
 	}
 
 	/** With --tuning=auto, a new cluster starts with the default timeout, and lowers it in steps. A busy machine may never reach the shortest one. */
-	async untilTuned({ system, flags }: Context): Promise<void> {
+	async untilTuned({ system, flags }: Readonly<Record<'system' | 'flags', string>>): Promise<void> {
 		const secondsMax = system !== 'etcd' && /--tuning[= ]auto/.test(flags) ? TUNING_SECONDS_MAX : 0;
 		for (let second = 0; second < secondsMax && (await this.electionTimeout()) > TUNED_ELECTION_MILLISECONDS_MIN; second++) {
 			await hold(1);
