@@ -6,7 +6,7 @@ import { MACHINE_LIMIT_PERCENT } from '../conditions/slow-cores.ts';
 import { keysOf } from '../harness/options.ts';
 import { ratiosOf, samplesOf, spread } from '../harness/results.ts';
 import { showNumber, sum } from '../harness/sample.ts';
-import { describeHost, medianOf, type RecordedCase, table } from './tables.ts';
+import { describeHost, medianOf, PAGE, type RecordedCase, table } from './tables.ts';
 
 const { systems: SYSTEMS, steps: STEPS } = CASES.cores;
 const LOADS = keysOf(STEPS).map((name) => ({ name, step: `cores/${name}` }));
@@ -28,6 +28,17 @@ export function coresLines(runs: RecordedCase): readonly string[] {
 		...(hasMarks ? ['', '† The real machine was the limit, so this figure does not emulate more cores.'] : []),
 		'',
 		`Measured with commit ${runs.machine.commit}${runs.machine.isDirty ? ' with changes' : ''}, ${describeHost(runs.machine)}.`,
+	];
+}
+
+/** The README's sentence on scaling. */
+export function scalingLines(runs: RecordedCase): readonly string[] {
+	const series = { step: 'cores/mix', system: 'own/4', figure: 'throughput' } as const;
+	const { median } = spread(ratiosOf(runs, series, { ...series, system: 'single' }));
+	return [
+		'',
+		`On [emulated cores](${PAGE}#more-cores-emulated), a member with four API workers has`,
+		`**${median.toFixed(1)} times** the throughput of a member on one thread.`,
 	];
 }
 

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { CaseName } from '../conditions/cases.ts';
 import { recordOf } from '../conditions/command.ts';
-import { coresChart, coresLines } from './cores.ts';
+import { coresChart, coresLines, scalingLines } from './cores.ts';
 import { PUBLISHED_CASES } from './rows.ts';
 import { headlineLines, latencyChart, PAGE, type RecordedCase, sectionLines, sourceLines } from './tables.ts';
 
@@ -25,7 +25,7 @@ export function renderFigures(read: (path: string) => string): Readonly<Record<s
 		return [text.slice(0, from) + BEGINNING, ...lines, text.slice(to)].join('\n');
 	};
 	return {
-		'README.md': withLines('README.md', headlineLines(runs)),
+		'README.md': withLines('README.md', [...headlineLines(runs), ...scalingLines(cores)]),
 		[PAGE]: withLines(PAGE, ['', ...sourceLines(cases), ...sectionLines(runs), ...coresLines(cores), '']),
 		'docs/images/latency.svg': latencyChart(runs),
 		'docs/images/cores.svg': coresChart(cores),

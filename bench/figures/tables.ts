@@ -1,4 +1,4 @@
-/** Renders the recorded cases of `bench -- conditions` as the tables and the chart of the README and the performance page. Pure. */
+/** Renders the recorded cases of `bench -- conditions` as the tables of the README and the performance page, and as that page's chart. Pure. */
 import { type CaseName, COMPARED } from '../conditions/cases.ts';
 import type { Machine } from '../harness/machine.ts';
 import { grouped, type Measurement, ratiosOf, type Samples, samplesOf, spread, valuesOf } from '../harness/results.ts';
@@ -31,21 +31,21 @@ const CHARTED_RTT_MILLISECONDS = 20;
 /** The README's table. The ratios of `own` to etcd decide whether a row is a gain or a loss. */
 export function headlineLines(runs: Runs): readonly string[] {
 	const rows = SECTIONS.flatMap(({ title, rows }) =>
-		rows.flatMap(({ step, conditions, headline }) => {
+		rows.flatMap(({ step, headline }) => {
 			if (headline === undefined) {
 				return [];
 			}
 			const [figure, label] = headline;
 			const unit = FIGURES[figure][1].replace(/^\w/, ' $&');
 			const link = `[${label}](${PAGE}#${title.toLowerCase().replaceAll(' ', '-')})`;
-			const medians = COMPARED.map((system) => `${showNumber(medianOf(runs, step, figure, system))}${unit}`);
-			return [{ verdict: verdictOf(runs, step, figure), cells: [conditions, link, ...medians] }];
+			const medians = ['etcd', 'own'].map((system) => `${showNumber(medianOf(runs, step, figure, system))}${unit}`);
+			return [{ verdict: verdictOf(runs, step, figure), cells: [link, ...medians] }];
 		}),
 	);
 	const sorted = VERDICTS.flatMap((verdict) =>
 		rows.filter((row) => row.verdict === verdict).map(({ cells }, i) => [i === 0 ? `**${verdict}**` : '', ...cells]),
 	);
-	return table(['With `own`', 'Conditions', 'Measurement', 'etcd', '`own`', '`single`'], sorted);
+	return table(['', 'Measurement', 'etcd', 'quorate'], sorted);
 }
 
 export function sectionLines(runs: Runs): readonly string[] {

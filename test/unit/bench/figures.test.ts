@@ -39,16 +39,21 @@ test('bench: figures: failed requests and unfinished lists are shown', () => {
 	]);
 });
 
-test('bench: figures: the README lists a higher throughput as a gain, and a longer pause as a loss', () => {
-	const runs = [...runsOf('fast-three/lone-writer', 'own', 'throughput', [2]), ...runsOf('failover/kill', 'own', 'longestGap', [2])];
-	const rows = render(runs)['README.md'].split('\n').slice(4, -3);
-	match(rows[0], /^\| \*\*Gains\*\* \| .*lone writer.* \| 1\.00\/s \| 2\.00\/s \| 1\.00\/s \|$/);
+test('bench: figures: the README lists a lower latency as a gain, and a longer pause as a loss', () => {
+	const runs = [...runsOf('distance/follower-put', 'etcd', 'writeP50', [2]), ...runsOf('lost-machine/auto', 'own', 'longestGap', [2])];
+	const rows = render(runs)['README.md'].match(/^\| .*\]\(.*$/gm);
+	match(rows[0], /^\| \*\*Gains\*\* \| .*at a follower.* \| 2\.00 ms \| 1\.00 ms \|$/);
 	match(rows[1], /^\| \*\*Similar\*\* /);
-	match(rows.at(-1), /^\| \*\*Losses\*\* \| .*killed.* \| 1\.00 ms \| 2\.00 ms \| 1\.00 ms \|$/);
+	match(rows.at(-1), /^\| \*\*Losses\*\* \| .*machine is lost.* \| 1\.00 ms \| 2\.00 ms \|$/);
+});
+
+test('bench: figures: the README has the scaling of the mix with four API workers', () => {
+	const runs = [{ step: 'cores/mix', system: 'own/4', run: 1, figures: { throughput: 2.78, machineLoad: 60 } }];
+	match(render(runs)['README.md'], /four API workers has\n\*\*2\.8 times\*\*/);
 });
 
 test('bench: figures: the README lists no gain if etcd was better in one run', () => {
-	const runs = [...runsOf('failover/kill', 'etcd', 'longestGap', [9, 9, 1]), ...runsOf('failover/kill', 'own', 'longestGap', [2, 2, 2])];
+	const runs = [...runsOf('lost-machine/auto', 'etcd', 'longestGap', [9, 9, 1]), ...runsOf('lost-machine/auto', 'own', 'longestGap', [2, 2, 2])];
 	doesNotMatch(render(runs)['README.md'], /Gains|Losses/);
 });
 
