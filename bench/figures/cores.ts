@@ -37,7 +37,7 @@ export function scalingLines(runs: RecordedCase): readonly string[] {
 	const { median } = spread(ratiosOf(runs, series, { ...series, system: 'single' }));
 	return [
 		'',
-		`On [emulated cores](${PAGE}#more-cores-emulated), a member with four API workers has`,
+		`In an [emulation of many slow cores](${PAGE}#more-cores-emulated), a member with four API workers has`,
 		`**${median.toFixed(1)} times** the throughput of a member on one thread.`,
 	];
 }
