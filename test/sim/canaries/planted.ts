@@ -255,7 +255,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		name: 'deposed-leader-goes-on',
 		about: 'a leader that has lost its quorum never steps down, so its clients wait forever (thesis 6.2)',
 		file: 'src/raft/leader.ts',
-		find: 'replica.config.checkQuorum && !hasQuorumContact(replica, state)',
+		find: 'replica.config.checkQuorum && !hasQuorumContact(replica, state, replica.timing.electionTicks)',
 		replace: 'replica.config.checkQuorum && state.now < 0',
 		seedsMax: 300,
 		focus: 'leaderChanges',
