@@ -6,7 +6,10 @@ import { makeTempDirectory } from '../../support/cleanup.ts';
 import { makeAddresses, PLACEMENT_ENVIRONMENT, quorateCommand, startMember } from '../../support/members/member.ts';
 import { run } from '../../support/processes/run.ts';
 
-/** Runs a member on a terminal, types Ctrl-C once it is ready, and prints its output. Without NOFLSH, Ctrl-C would discard the unread output. */
+/**
+ * Runs a member on a terminal, types Ctrl-C once it is ready and has named its leader, and prints its output. Those two lines come in either order.
+ * Without NOFLSH, Ctrl-C would discard the unread output.
+ */
 const ON_TERMINAL = `
 import contextlib, os, pty, sys, termios
 pid, terminal = pty.fork()
@@ -15,11 +18,14 @@ if pid == 0:
     modes[3] |= termios.NOFLSH
     termios.tcsetattr(0, termios.TCSANOW, modes)
     os.execv(sys.argv[1], sys.argv[1:])
+awaited = ['ready to serve', 'has a leader']
 with contextlib.suppress(OSError):
     for line in open(terminal, closefd=False):
         print(line, end='')
-        if 'ready to serve' in line:
-            os.write(terminal, bytes([3]))
+        for text in [text for text in awaited if text in line]:
+            awaited.remove(text)
+            if not awaited:
+                os.write(terminal, bytes([3]))
 sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
 `;
 
@@ -44,7 +50,8 @@ test('cluster: first start: a terminal shows a few lines, with the URLs and the 
 	assert.match(output, /Placement: (single \(one thread|own \(\d+ threads)/);
 	assert.match(output, /WARN unrecognized environment variable ETCD_UNKNOWN/);
 	const lines = output.trim().split('\n');
-	assert.ok(lines.filter((line) => !line.includes('WARN')).length <= 8, output);
+	const firstWords = lines.filter((line) => !line.includes('WARN')).map((line) => /[A-Za-z]{2,}/.exec(line)?.[0]);
+	assert.deepEqual(firstWords.sort(), ['Clients', 'Dashboard', 'Placement', 'Threads', 'ready', 'received', 'starting', 'stopped', 'the'], output);
 });
 
 for (const first of ['--log-format=json', 'etcd']) {
