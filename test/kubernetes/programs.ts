@@ -74,12 +74,12 @@ export async function installPrograms(): Promise<Programs> {
 	};
 }
 
-/** Builds the images of a commit with that commit's own `npm run package`. */
+/** Builds the images of a commit with that commit's own `npm run package`, which accepts only the dependencies that the commit pins. */
 function packageCommit(commit: string): string {
 	const sources = shell('git rev-parse "$0:src" "$0:workers" "$0:package.json"', ROOT, commit);
 	return cached(`images-${digestOf(sources)}`, (folder) => {
 		const script = `git clone -q --shared "$0" clone; cd clone; git checkout -q $(git -C "$0" rev-parse ${commit})
-			cp -al "$0/node_modules" . || cp -a "$0/node_modules" .
+			npm ci --ignore-scripts
 			npm run package -- --arch ${process.arch} --only image
 			mv packages/*.tar ..; mv config/helm/quorate ../chart; cd ..; rm -rf clone`;
 		shell(script, folder, ROOT);
