@@ -18,6 +18,7 @@ import { PutWorkload } from '../../support/loads/put-workload.ts';
 import { type Cluster, startCluster } from '../../support/members/cluster.ts';
 import { type Member, startMember } from '../../support/members/member.ts';
 import { restoreMember, saveSnapshot } from '../../support/members/restore-member.ts';
+import { covered } from '../restores/log-archive.ts';
 
 const KEYS = Number(process.env['KEYS'] ?? 5_000);
 const KILLS = Number(process.env['KILLS'] ?? 1);
@@ -159,6 +160,7 @@ fullTest('cluster: defragment: snapshots, backups and the log archive stay whole
 		isOver = true;
 		await Promise.all([defrags, writes.stop()]);
 		const { revision } = await member.client.status();
+		await covered(target);
 		await member.stop();
 		await restoreMember(member, [`--from=${target}`, `--at-revision=${revision}`]);
 		assert.deepEqual(await writes.missingAt(member.client), []);
