@@ -9,6 +9,8 @@ export interface SharesPorts {
 	readonly outbox: H2Outbox;
 	/** True while received data waits for a time slice. It may contain both uploads and window updates. */
 	hasUnreadInput(): boolean;
+	/** The data of refused uploads reaches no account of the share, but occupies the link all the same. */
+	discardedFrames(): number;
 }
 
 /** The first byte identifies a ping, also among those of connection.ts. */
@@ -19,7 +21,7 @@ export class ConnectionShares {
 	readonly #uploads: BlockedStreams;
 	readonly #responses: BlockedStreams;
 
-	constructor({ pools, socket, outbox, hasUnreadInput }: SharesPorts) {
+	constructor({ pools, socket, outbox, hasUnreadInput, discardedFrames }: SharesPorts) {
 		const input = pools.input.shareOf(socket);
 		const output = pools.output.shareOf(socket);
 		input.bottleneck = () => (hasUnreadInput() ? 'member' : 'connection');
@@ -28,8 +30,9 @@ export class ConnectionShares {
 		this.#uploads = new BlockedStreams({
 			share: input,
 			seemsBlocked: () => {
-				const hasProgressed = input.progress !== checkedProgress;
-				checkedProgress = input.progress;
+				const progress = input.progress + discardedFrames();
+				const hasProgressed = progress !== checkedProgress;
+				checkedProgress = progress;
 				return input.hasWaiters && !hasProgressed && !hasUnreadInput();
 			},
 			ping: () => outbox.ping(INPUT_PING),

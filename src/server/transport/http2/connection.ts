@@ -124,7 +124,13 @@ export class H2Connection implements SlicedReader, OutboxListener {
 		);
 		this.#outbox = new H2Outbox({ socket, writer, flushScheduler: ports.flushScheduler, listener: this, pool: ports.pools.output });
 		this.#uploads = new Uploads({ outbox: this.#outbox, wideWindows: ports.wideWindows, now: ports.now });
-		this.#shares = new ConnectionShares({ pools: ports.pools, socket, outbox: this.#outbox, hasUnreadInput: () => this.#isWaiting });
+		this.#shares = new ConnectionShares({
+			pools: ports.pools,
+			socket,
+			outbox: this.#outbox,
+			hasUnreadInput: () => this.#isWaiting,
+			discardedFrames: () => this.#requests.discardedFrames,
+		});
 		const shared = {
 			socket,
 			ledger,

@@ -70,6 +70,7 @@ export class H2Requests {
 	/** Calls opened by the input that is being parsed. After parsing, `settle` starts tracking timeouts for those that are still open. */
 	#fresh: H2Call[] = [];
 	#lastId = 0;
+	#discardedFrames = 0;
 	/** The highest stream ID that the server will process, as announced in GOAWAY. */
 	#idMax = WINDOW_BYTES_MAX;
 
@@ -88,6 +89,11 @@ export class H2Requests {
 
 	get lastId(): number {
 		return this.#lastId;
+	}
+
+	/** Counts the DATA frames of requests that the server has ended early, such as uploads with an expired token. */
+	get discardedFrames(): number {
+		return this.#discardedFrames;
 	}
 
 	/** Handles the complete header block in bytes[lo, hi). */
@@ -120,6 +126,7 @@ export class H2Requests {
 		const isEnd = (flags & FLAG.endStream) !== 0;
 		const call = this.#calls.get(streamId);
 		if (call === undefined || call.isRequestRead) {
+			this.#discardedFrames += 1;
 			this.#onClosedStream(streamId);
 			return;
 		}
@@ -130,8 +137,11 @@ export class H2Requests {
 		const { messages } = call;
 		if (!call.receive(bytes, lo, hi, isEnd)) {
 			this.fault(streamId, H2_ERROR.protocol);
-		} else if (hi - lo < H2_TINY_FRAME_BYTES && !isEnd && call.messages === messages) {
-			this.#ports.floods.tinyFrame();
+		} else if (!isEnd && call.messages === messages) {
+			this.#discardedFrames += call.isOver ? 1 : 0;
+			if (hi - lo < H2_TINY_FRAME_BYTES) {
+				this.#ports.floods.tinyFrame();
+			}
 		}
 	}
 
