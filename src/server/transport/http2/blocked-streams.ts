@@ -38,6 +38,11 @@ export class BlockedStreams {
 		this.#ackedAt = now;
 	}
 
+	/** The cap is then raised only after a further PING. */
+	linkWasUsed(): void {
+		this.#isSuspected = false;
+	}
+
 	/** Called periodically. */
 	check(now: number): void {
 		const { share } = this.#ports;

@@ -20,22 +20,27 @@ const OUTPUT_PING = new TextEncoder().encode('output??');
 export class ConnectionShares {
 	readonly #uploads: BlockedStreams;
 	readonly #responses: BlockedStreams;
+	readonly #discardedFrames: () => number;
+	#discardedAtPing = 0;
 
 	constructor({ pools, socket, outbox, hasUnreadInput, discardedFrames }: SharesPorts) {
 		const input = pools.input.shareOf(socket);
 		const output = pools.output.shareOf(socket);
 		input.bottleneck = () => (hasUnreadInput() ? 'member' : 'connection');
 		output.bottleneck = () => (hasUnreadInput() ? 'member' : outbox.bottleneck);
+		this.#discardedFrames = discardedFrames;
 		let checkedProgress = input.progress;
 		this.#uploads = new BlockedStreams({
 			share: input,
 			seemsBlocked: () => {
-				const progress = input.progress + discardedFrames();
-				const hasProgressed = progress !== checkedProgress;
-				checkedProgress = progress;
+				const hasProgressed = input.progress !== checkedProgress;
+				checkedProgress = input.progress;
 				return input.hasWaiters && !hasProgressed && !hasUnreadInput();
 			},
-			ping: () => outbox.ping(INPUT_PING),
+			ping: () => {
+				this.#discardedAtPing = discardedFrames();
+				outbox.ping(INPUT_PING);
+			},
 		});
 		this.#responses = new BlockedStreams({
 			share: output,
@@ -57,6 +62,10 @@ export class ConnectionShares {
 	pingAcked(firstByte: number, now: number): void {
 		if (firstByte === INPUT_PING[0]) {
 			this.#uploads.acked(now);
+			// Only the data that was queued ahead of the ACK counts. Otherwise one refused client of a proxy could hide that the others are blocked.
+			if (this.#discardedFrames() !== this.#discardedAtPing) {
+				this.#uploads.linkWasUsed();
+			}
 		} else if (firstByte === OUTPUT_PING[0]) {
 			this.#responses.acked(now);
 		}
