@@ -7,6 +7,8 @@ import { eventually } from '../../support/eventually.ts';
 import { type Member, startMember } from '../../support/members/member.ts';
 
 const SECONDS = Number(process.env['SECONDS'] ?? 3);
+/** The last series that a starting member adds. It appears with the first disk report, which can follow the election. */
+const DISK_REPORT_SERIES = 'quorate_actor_sent_messages_total{actor="api/0",to="peer"}';
 
 async function scrape(member: Member): Promise<string> {
 	const response = await fetch(`${member.clientUrl}/metrics`);
@@ -18,6 +20,7 @@ test('metrics: idle: a member scraped every second exposes the same series each 
 	const member = await startMember();
 	try {
 		await eventually(async () => (await scrape(member)).includes('etcd_server_has_leader 1'), { what: 'a leader' });
+		await eventually(async () => (await scrape(member)).includes(DISK_REPORT_SERIES), { what: 'the first disk report' });
 		const names = namesIn(await scrape(member));
 		for (let second = 1; second <= SECONDS; second++) {
 			await sleep(1_000);
