@@ -3,7 +3,7 @@
 // Placement: own
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeTempDirectory } from '../../support/cleanup.ts';
@@ -30,6 +30,14 @@ async function peerTlsFlags(): Promise<Readonly<Record<string, string>>> {
 function resumptionsOf({ lines }: Member): number {
 	const start = lines.findLastIndex((line) => line.includes('"sending a snapshot"'));
 	return lines.slice(start + 1).filter((line) => line.includes('"resuming a snapshot transfer"')).length;
+}
+
+/** The size of the newest generation after the first. Its number varies, because a transfer with an empty prefix begins twice. */
+function loadedBytesOf({ dataDir }: Member): number {
+	const store = join(dataDir, 'store');
+	const generations = readdirSync(store).filter((name) => /^\d+$/.test(name));
+	const newest = Math.max(...generations.map(Number));
+	return newest > 1 ? (statSync(join(store, String(newest), 'data.mdb'), { throwIfNoEntry: false })?.size ?? 0) : 0;
 }
 
 for (const isSecure of [false, true]) {
@@ -69,8 +77,7 @@ test('cluster: snapshot resume: a follower that is killed while it loads an arri
 		}
 		await untilLogCompacted(leader, VALUES, () => leader.client.put('more', ''));
 		const started = follower.start().catch(() => {});
-		const loadedBytes = () => statSync(join(follower.dataDir, 'store/2/data.mdb'), { throwIfNoEntry: false })?.size ?? 0;
-		await eventually(() => loadedBytes() > VALUE_BYTES, { what: 'the first loaded chunk', withinMs: 60_000 });
+		await eventually(() => loadedBytesOf(follower) > VALUE_BYTES, { what: 'the first loaded chunk', withinMs: 60_000 });
 		await follower.kill('SIGKILL');
 		await started;
 		assert.ok(!follower.lines.some((line) => line.includes('"received a snapshot"')), 'loading began only after the transfer');
