@@ -1,5 +1,5 @@
 /** The version of quorate (which must match package.json), and the etcd versions that it reports. */
-export const QUORATE_VERSION = '0.8.0';
+export const QUORATE_VERSION = '0.9.0';
 
 /**
  * The release that introduced each protocol version, starting with version 1. Append a release here if it adds new kinds of Raft commands
