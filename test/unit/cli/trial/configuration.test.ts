@@ -269,7 +269,7 @@ test('cli: config check: a malformed member list is an error, unless the member 
 });
 
 test("cli: config check: a member list without the member's name is printed as given, with a warning that assumes no data", async () => {
-	const file = `ETCD_INITIAL_CLUSTER=${MEMBERS}`;
+	const file = `ETCD_DATA_DIR=${makeTempDirectory('launch')}\nETCD_INITIAL_CLUSTER=${MEMBERS}`;
 	const { text, warnings } = configCheck(file);
 	assert.ok(text.includes(`\ninitial-cluster: "${MEMBERS}" # ETCD_INITIAL_CLUSTER`));
 	for (const output of [text, warnings.join(), (await checkText(file)).warnings.join()]) {
