@@ -4,9 +4,9 @@
  */
 // Tier: extended
 import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { StoreCurrent } from '../../../src/storage/store/current.ts';
 import { eventually } from '../../support/eventually.ts';
 import { isFullForm } from '../../support/full-form.ts';
 import { PutWorkload } from '../../support/loads/put-workload.ts';
@@ -42,7 +42,7 @@ test('cluster: follower snapshot: a follower that lags behind the compacted log 
 		await workload.stop();
 		await cluster.assertEqualStores();
 		assert.deepEqual(await workload.missingAt(follower.client), [], `acknowledged puts missing on ${follower.name}`);
-		const generations = (): readonly string[] => readdirSync(join(follower.dataDir, 'store')).filter((name) => /^\d+$/.test(name));
-		await eventually(() => generations().length === 1, { what: 'the store that the snapshot replaced to be deleted' });
+		const store = new StoreCurrent(join(follower.dataDir, 'store'));
+		await eventually(() => store.list().length === 1, { what: 'the store that the snapshot replaced to be deleted' });
 	});
 });

@@ -3,9 +3,10 @@
 // Placement: own
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readdirSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { StoreCurrent } from '../../../src/storage/store/current.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { eventually } from '../../support/eventually.ts';
 import { Cluster, withCluster } from '../../support/members/cluster.ts';
@@ -35,8 +36,7 @@ function resumptionsOf({ lines }: Member): number {
 /** The size of the newest generation after the first. Its number varies, because a transfer with an empty prefix begins twice. */
 function loadedBytesOf({ dataDir }: Member): number {
 	const store = join(dataDir, 'store');
-	const generations = readdirSync(store).filter((name) => /^\d+$/.test(name));
-	const newest = Math.max(...generations.map(Number));
+	const newest = Math.max(...new StoreCurrent(store).list());
 	return newest > 1 ? (statSync(join(store, String(newest), 'data.mdb'), { throwIfNoEntry: false })?.size ?? 0) : 0;
 }
 

@@ -3,10 +3,11 @@
 // Placement: own
 // Needs: etcdctl
 import assert from 'node:assert/strict';
-import { readdirSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { credentials, Client as GrpcClient } from '@grpc/grpc-js';
+import { StoreCurrent } from '../../../src/storage/store/current.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { etcdctl, mustEtcdctl } from '../../support/clients/etcdctl.ts';
 import { quorateCtl } from '../../support/clients/quorate-ctl.ts';
@@ -49,8 +50,8 @@ after(async () => {
 const defrag = ({ clientUrl }: Member) => mustEtcdctl([clientUrl], [...LONG, 'defrag']);
 
 function storeFiles({ dataDir }: Member): readonly number[] {
-	const generations = readdirSync(join(dataDir, 'store')).filter((name) => /^\d+$/.test(name));
-	return generations.map((name) => statSync(join(dataDir, 'store', name, 'data.mdb'), { throwIfNoEntry: false })?.size ?? 0);
+	const store = new StoreCurrent(join(dataDir, 'store'));
+	return store.list().map((generation) => statSync(join(store.pathOf(generation), 'data.mdb'), { throwIfNoEntry: false })?.size ?? 0);
 }
 
 async function bytesInUse({ clientUrl }: Member): Promise<number> {

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { EngineCopy } from '../../../../src/base/engine-copy.ts';
 import type { AppliedPoint } from '../../../../src/protocol/interfaces/store-environment.ts';
+import { StoreCurrent } from '../../../../src/storage/store/current.ts';
 import type { StoreDirectory } from '../../../../src/storage/store/directory.ts';
 import fc from '../../../support/fast-check.ts';
 import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
@@ -68,7 +69,7 @@ async function copyUntilSwitched(): Promise<string> {
 
 const checkpoint = (point: AppliedPoint) => new Promise((resolve) => assert.ok(store.startCheckpoint(point, resolve)));
 const retire = () => new Promise<void>((resolve) => store.retireFormer(resolve));
-const generations = () => fs.readdirSync(path.join(base, 'store')).filter((name) => /^\d+$/.test(name));
+const generations = () => new StoreCurrent(path.join(base, 'store')).list().map(String);
 const fileBytes = () => fs.statSync(path.join(store.path, 'data.mdb')).size;
 
 function crash(): void {
