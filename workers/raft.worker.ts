@@ -18,6 +18,7 @@ import { openJsonLogger } from '../src/runtime/logging/json-logger.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
 import { memoryBytes } from '../src/runtime/process-limits.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
+import { readAbstention, writeAbstention } from '../src/storage/fs/abstention-marker.ts';
 import { FreezeProbe } from '../src/storage/fs/freeze-probe.ts';
 import { fileOnEachVolume } from '../src/storage/wal/files/write-check.ts';
 
@@ -68,6 +69,7 @@ export const open: OpenActor<'raft'> = async ({ config, self, outbox, executor, 
 			random: new SeededRandom(self.seed),
 			logger,
 			clock: processClock,
+			marker: { isSet: () => readAbstention(config.dataDir), set: (isAbstaining) => writeAbstention(config.dataDir, isAbstaining) },
 			defer: later,
 			storage: { probe: freeze === null ? null : (done) => freeze.probe(done) },
 		},

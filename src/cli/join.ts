@@ -6,7 +6,7 @@
 import { FatalError } from '../base/exit-codes.ts';
 import type { Config } from '../config/config.ts';
 import type { PeerTls } from '../net/peers/http-client.ts';
-import { agreedMatch, type JoiningMember, matchMember, type ReportedCluster, refuseIfFounded } from '../state/members/joining.ts';
+import { agreedMatch, isConfirmedAsNew, type JoiningMember, matchMember, type ReportedCluster, refuseIfFounded } from '../state/members/joining.ts';
 import type { MemberIdentity } from '../storage/data-dir/member-identity.ts';
 
 const TIMEOUT_MILLISECONDS = 1_000;
@@ -14,7 +14,7 @@ const TIMEOUT_MILLISECONDS = 1_000;
 const ROUNDS_MAX = 5;
 const PAUSE_MILLISECONDS = 500;
 
-/** Throws if this member would bootstrap its cluster a second time. Unreachable members are ignored, because they may not have started yet. */
+/** Throws if this member would bootstrap its cluster a second time. Unreachable members may not have started yet, so it then starts and abstains. */
 export async function refuseIfKnown(config: Config, tls: PeerTls, own: { readonly memberId: string; readonly clusterId: string }): Promise<void> {
 	const responses = await queryAll(otherUrls(config), tls);
 	refuseIfFounded(own, responses.filter(isMemberList));
@@ -25,6 +25,8 @@ export interface JoinedMember extends MemberIdentity {
 	readonly servesV2: boolean;
 	/** True if the data of the cluster came from etcd, so that v2 writes are forwarded by default. */
 	readonly forwardsV2: boolean;
+	/** False if too few voters responded to rule out that the member has run before. */
+	readonly isNew: boolean;
 }
 
 /** Returns this member's identity in an existing cluster. Throws FatalError if the member is not listed or --initial-cluster does not match. */
@@ -50,7 +52,14 @@ export async function joinCluster(config: Config, tls: PeerTls): Promise<JoinedM
 			const informed = responses.filter(isMemberList).filter(({ members }) => members.some(({ id }) => id === member.id));
 			const restoredState = informed.find((response) => response.restoredState !== undefined)?.restoredState;
 			const forwardsV2 = informed.some((response) => response.forwardsV2 === true);
-			return { memberId: member.id, clusterId, name, initialClusterToken, slot: member.slot, servesV2, forwardsV2, restoredState };
+			const located = urls.flatMap((url, i) =>
+				responses
+					.slice(i, i + 1)
+					.filter(isMemberList)
+					.map((report) => ({ url, report })),
+			);
+			const isNew = isConfirmedAsNew(member.id, located);
+			return { memberId: member.id, clusterId, name, initialClusterToken, slot: member.slot, servesV2, forwardsV2, restoredState, isNew };
 		}
 		if (membership !== null) {
 			problems.add(membership.problem);

@@ -31,6 +31,7 @@ import { type DataDirectory, openDataDirectory } from '../storage/data-dir/data-
 import { defaultDirectory } from '../storage/data-dir/default-directory.ts';
 import { identityWarnings } from '../storage/data-dir/member-identity.ts';
 import { readV2Default, readV2Forwarding, writeV2Default, writeV2Forwarding } from '../storage/data-dir/v2-default.ts';
+import { writeAbstention } from '../storage/fs/abstention-marker.ts';
 import { refuseClone } from '../storage/fs/clone-marker.ts';
 import { findMovedDirectory, requireInPlace } from '../storage/fs/held-directories.ts';
 import { DataGuard } from './data-guard.ts';
@@ -253,6 +254,9 @@ async function resolveIdentity(
 				// etcd has no v2 API, and v3 authentication does not protect it, so a change of the program must not open it.
 				writeV2Default(directory.path, false);
 			}
+		}
+		if (joined === null ? config.initialCluster.length > 1 : !joined.isNew) {
+			writeAbstention(directory.path, true);
 		}
 		const { name, initialClusterToken } = config;
 		const restoredState = joined === null ? NOT_RESTORED : joined.restoredState;

@@ -121,10 +121,13 @@ export function isReplaceable(message: PeerMessage): boolean {
 
 /**
  * True if the encoded message must not arrive after its sender has given up. A late proposal would overwrite newer values, and a late TimeoutNow would
- * depose the leader. The sender repeats these messages after a reconnection if they are still wanted.
+ * depose the leader. A late vote request from the cluster's first election would end the abstention of a member that has lost its data. The sender
+ * repeats these messages after a reconnection if they are still wanted.
  */
 export function isExpiring(bytes: Uint8Array): boolean {
-	return bytes[0] === VERSION && (bytes[1] === KINDS.forward_propose.tag || bytes[1] === KINDS.timeout_now.tag);
+	return (
+		bytes[0] === VERSION && (bytes[1] === KINDS.forward_propose.tag || bytes[1] === KINDS.timeout_now.tag || bytes[1] === KINDS.vote_request.tag)
+	);
 }
 
 /** True for the messages between witnesses. Reads succeed without them, so nothing would limit how many are queued for a link that is down. */

@@ -33,7 +33,7 @@ export function tickElection(replica: Replica): void {
 }
 
 export function campaign(replica: Replica): void {
-	if (replica.config.preVote && !replica.isOnlyVoter) {
+	if ((replica.config.preVote || replica.isAbstaining) && !replica.isOnlyVoter) {
 		requestPreVotes(replica);
 	} else {
 		requestVotes(replica, false);

@@ -43,6 +43,8 @@ export interface BootState {
 	readonly membership: Membership;
 	/** For a new cluster with an empty log: the membership command that every member commits as entry 1 of term 1. Otherwise null. */
 	readonly bootstrap: Uint8Array | null;
+	/** True if the member started with an empty data directory, and has not ended its abstention since (abstention.ts). */
+	readonly isAbstaining: boolean;
 	/** Set if a crash interrupted a snapshot install: the log must be reset to this entry. `log` already describes the state after the reset. */
 	readonly resetTo: EntryId | null;
 	/** True if the log has a mark (a record that a snapshot install began), but the process crashed before the store was replaced. */

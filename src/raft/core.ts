@@ -7,6 +7,7 @@
 import { unreachable } from '../base/assert.ts';
 import { type Index, NO_MEMBER, type RequestId, type Slot, type Term } from '../base/brand.ts';
 import type { Random } from '../base/random.ts';
+import { hasAlwaysBeenAlone, maybeEndAbstention, mayElect } from './abstention.ts';
 import { onApplied, onFetchedForStore, takeApply } from './applying.ts';
 import { maybeCampaignAlone, maybeTakeOver, onVoteDurable, tickElection } from './candidate.ts';
 import { evictEntries, onCheckpointed } from './compaction.ts';
@@ -58,6 +59,7 @@ export class RaftCore {
 	/** Handles one input. No message from a peer or client can make it throw. */
 	step(input: RaftInput): void {
 		dispatch(this.#replica, input);
+		maybeEndAbstention(this.#replica);
 		maybeCampaignAlone(this.#replica);
 		this.#invariants.check(this.#replica);
 	}
@@ -100,6 +102,19 @@ export class RaftCore {
 	/** See beginWitness in proposals.ts. */
 	beginWitness(readId: RequestId): Witness {
 		return beginWitness(this.#replica, readId);
+	}
+
+	/** These three are explained in abstention.ts. */
+	get isAbstaining(): boolean {
+		return this.#replica.isAbstaining;
+	}
+
+	get hasAlwaysBeenAlone(): boolean {
+		return hasAlwaysBeenAlone(this.#replica);
+	}
+
+	mayElect(lastIndex: Index): boolean {
+		return mayElect(this.#replica, lastIndex);
 	}
 
 	/** The highest index that this member has promised as the leader of the current term, or 0. */
@@ -182,7 +197,9 @@ export class RaftCore {
 	}
 
 	#takeRole(): RaftRole | null {
-		const { term, leader, state } = this.#replica;
+		const { term, state, isAbstaining } = this.#replica;
+		// The other actors send their proposals once they know a leader.
+		const leader = isAbstaining ? NO_MEMBER : this.#replica.leader;
 		const reported = this.#reportedRole;
 		if (reported !== null && reported.role === state.role && reported.term === term && reported.leader === leader) {
 			return null;

@@ -27,7 +27,7 @@ export function onPropose(replica: Replica, { requestId, entryKind: kind, data, 
 		if (refusal !== 0) {
 			draft.refuse(requestId, refusal);
 		}
-	} else if (replica.leader === NO_MEMBER) {
+	} else if (replica.leader === NO_MEMBER || replica.isAbstaining) {
 		draft.refuse(requestId, CODES.no_leader.code);
 	} else {
 		replica.forwarding.propose(requestId, kind, data);

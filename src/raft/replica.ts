@@ -3,6 +3,7 @@ import { assert } from '../base/assert.ts';
 import { type Index, NO_MEMBER, type Slot, type Term } from '../base/brand.ts';
 import { FatalError } from '../base/exit-codes.ts';
 import type { Random } from '../base/random.ts';
+import { mayElect } from './abstention.ts';
 import { ApplyWindow } from './apply-window.ts';
 import type { BootState, RaftConfig } from './config.ts';
 import { ForwardDeduplicator } from './forward-deduplicator.ts';
@@ -51,6 +52,8 @@ export class Replica {
 	readonly bootTerm: Term;
 	term: Term;
 	vote: Slot;
+	/** See abstention.ts. */
+	isAbstaining: boolean;
 	state: RoleState;
 	membership: Membership;
 	/** Term of the entry that established the membership, or null if that entry was already compacted at startup. */
@@ -96,6 +99,7 @@ export class Replica {
 		this.timing = config;
 		this.term = hardState.term;
 		this.vote = hardState.vote;
+		this.isAbstaining = boot.isAbstaining;
 		this.bootTerm = hardState.term;
 		const silence = config.initialTickAdvance ? config.electionTicks - 1 : 0;
 		const drawn = randomizedTimeout(this);
@@ -141,10 +145,11 @@ export class Replica {
 	/**
 	 * True if this member may campaign. It must be a voter. It must have applied all committed membership changes, or two leaders could be elected
 	 * (thesis 4.1, as in etcd). It must not be installing a snapshot. Its disk must not be stalled, because its own vote counts only after an fsync.
+	 * It must not abstain.
 	 */
 	get isPromotable(): boolean {
 		const isCurrent = Math.min(this.log.commit, this.membershipUpTo) <= this.log.applied;
-		return isVoter(this.membership, this.self) && isCurrent && this.install === null && !this.isDiskStalled;
+		return isVoter(this.membership, this.self) && isCurrent && this.install === null && !this.isDiskStalled && mayElect(this, this.log.last);
 	}
 
 	/**

@@ -50,6 +50,7 @@ export function becomeCandidate(replica: Replica): void {
 	assert(replica.state.role !== 'leader', 'a leader cannot campaign');
 	enter(replica, (replica.term + 1) as Term, { role: 'candidate', votes: new Map(), silence: 0, timeoutTicks: randomizedTimeout(replica) });
 	replica.vote = replica.self;
+	replica.isAbstaining = false;
 }
 
 export function becomeLeader(replica: Replica): void {

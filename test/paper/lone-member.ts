@@ -84,6 +84,7 @@ export class LoneMember {
 				applied: { index: applied as Index, term: (terms[applied - 1] ?? 0) as Term },
 				membership: options.membership ?? membershipOf(voters),
 				bootstrap: options.bootstraps === true ? new Uint8Array(1) : null,
+				isAbstaining: false,
 				isMarkStale: false,
 				resetTo: null,
 			},

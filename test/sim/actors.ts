@@ -168,6 +168,7 @@ function openRaft({ memberContext, dice, logger, boot, isUp }: ActorContext, mai
 			isWanted = false;
 		};
 	};
+	const marker = { isSet: () => memberContext.isAbstaining, set: (isAbstaining: boolean) => memberContext.saveAbstention(isAbstaining) };
 	return new RaftActor(
 		{
 			config: {
@@ -198,7 +199,7 @@ function openRaft({ memberContext, dice, logger, boot, isUp }: ActorContext, mai
 			watchWorkers: WATCH_WORKERS,
 			tickSeconds: plan.tunes ? TUNING_TICK_SECONDS : 10 * TUNING_TICK_SECONDS,
 		},
-		{ outbox: mailbox.outbox as Outbox<'raft'>, random: dice.fork(), logger, defer: later, clock: () => mailbox.thread.seconds },
+		{ outbox: mailbox.outbox as Outbox<'raft'>, random: dice.fork(), logger, marker, defer: later, clock: () => mailbox.thread.seconds },
 	);
 }
 

@@ -32,6 +32,7 @@ class Clone extends Member {
 		super(original, world);
 		this.#counts = world.counts.clones;
 		this.log.copyFrom(original.log);
+		this.isAbstaining = original.isAbstaining;
 		const { durable } = original.store;
 		this.store.durable = durable === null ? null : { ...durable, image: durable.image.fork() };
 	}

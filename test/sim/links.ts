@@ -11,7 +11,7 @@ import type { LeaseRequest, LeaseResponse } from '../../src/protocol/interfaces/
 import type { OutgoingSnapshot, PeerAddress, PeerEvents, PeerLinks } from '../../src/protocol/interfaces/peer-links.ts';
 import { CHANNEL, type Channel, type PeerStats } from '../../src/protocol/messages.ts';
 import type { MemberProgress } from '../../src/raft/member-progress.ts';
-import type { ReportedCluster } from '../../src/state/members/joining.ts';
+import type { PeerResponse } from '../../src/state/members/joining.ts';
 import { CLUSTER_ID } from './bootstrap.ts';
 import type { Mailbox } from './mailbox.ts';
 import type { Network } from './network.ts';
@@ -115,9 +115,9 @@ export class SimLinks implements PeerLinks {
 	}
 
 	/** This member's response to GET /members. */
-	get reportedCluster(): ReportedCluster {
+	get membersResponse(): PeerResponse {
 		const members = this.#roster.members.map(({ id, slot, name, urls }) => ({ id, slot, name, peerUrls: urls }));
-		return { clusterId: this.#roster.clusterId ?? '', members };
+		return { url: this.#local.urls[0] ?? '', report: { clusterId: this.#roster.clusterId ?? '', members } };
 	}
 
 	check(headers: IncomingHttpHeaders): PeerCheck {

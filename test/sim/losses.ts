@@ -1,38 +1,36 @@
 /**
  * Injects permanent data loss: wiped disks, corrupt records and lost logs. The affected member is restarted, as an operator would first try, and must
- * refuse to start. The administrator may then replace it. A loss is injected only if a quorum would remain (quorum-guard.ts).
+ * refuse to start or exit. The administrator may then replace it. A loss is injected only if a quorum would remain (quorum-guard.ts).
  */
-import { assert } from '../../src/base/assert.ts';
-import type { Slot } from '../../src/base/brand.ts';
 import { FatalError } from '../../src/base/exit-codes.ts';
 import { TREE } from '../../src/base/store-trees.ts';
-import { agreedMatch, type ReportedCluster, refuseIfFounded } from '../../src/state/members/joining.ts';
+import { agreedMatch, isConfirmedAsNew, type PeerResponse, type ReportedCluster, refuseIfFounded } from '../../src/state/members/joining.ts';
 import { CLUSTER_ID } from './bootstrap.ts';
+import type { MembershipFacts } from './checkers/membership-facts.ts';
 import type { Dice } from './dice.ts';
+import { EmptiedMember } from './emptied-member.ts';
 import { damageEngine } from './log-image.ts';
-import type { Loss, Member } from './member.ts';
-import type { Network } from './network.ts';
+import type { Loss, Member, MemberWorld } from './member.ts';
 import type { LossPlan } from './plan.ts';
 import type { QuorumGuard } from './quorum-guard.ts';
-import { MILLISECOND, SECOND, type Timeline } from './timeline.ts';
+import { MILLISECOND, SECOND } from './timeline.ts';
 import { Violation } from './verdict.ts';
 
 export interface LossCounts {
 	wiped: number;
+	/** Wiped members that started, because no peer that remembers them responded. */
+	startedEmpty: number;
 	damagedLogs: number;
 	lostLogs: number;
 	damagedStores: number;
 }
 
-export interface LossWorld {
-	readonly timeline: Timeline;
-	readonly network: Network;
+export interface LossWorld extends MemberWorld {
+	readonly facts: MembershipFacts;
 	readonly quorumGuard: QuorumGuard;
 	readonly members: readonly Member[];
 	readonly lossCounts: LossCounts;
 	readonly isSafetyPhase: boolean;
-	fail(error: unknown, where: string): void;
-	note(slot: Slot, what: () => string): void;
 }
 
 /** A starting process reads all its startup data within this time. */
@@ -138,32 +136,58 @@ export class Losses {
 	}
 
 	/**
-	 * Restarts a wiped member with its old ID and its original options, so the product queries the peers about its identity. If no peer that knows the
-	 * member is reachable, the member would be admitted, as in etcd. The attempt is therefore repeated until such a peer is reachable.
+	 * Restarts a wiped member with its old ID and its original options, so the product queries the peers about its identity. If none that responds
+	 * knows the member, it starts and abstains. The attempt is postponed in the cases that the guarantees exclude.
 	 */
 	#startWiped(victim: Member): void {
-		const reports = this.#queryPeers(victim);
-		if (!reports.some(({ members }) => isKnown(victim, members))) {
-			if (this.#world.isSafetyPhase) {
-				this.#world.timeline.after(this.#dice.skewed(RESTART_DELAY), () => this.#startWiped(victim));
-			}
-			return;
-		}
+		const responses = this.#queryPeers(victim);
+		const reports = responses.map(({ report }) => report);
 		const refusal = refusalOf(victim, reports);
-		if (refusal === null) {
-			this.#world.fail(
-				new Violation('a wiped member is refused', `member ${victim.slot} is allowed to rejoin under its old ID ${victim.id}`),
-				'the disks',
-			);
-		} else {
-			victim.refused(refusal);
+		if (reports.some(({ members }) => isKnown(victim, members))) {
+			if (refusal === null) {
+				const violation = new Violation('a wiped member is refused', `member ${victim.slot} is allowed to rejoin under its old ID ${victim.id}`);
+				this.#world.fail(violation, 'the disks');
+			} else {
+				victim.refused(refusal);
+			}
+		} else if (refusal === null && this.#isDetectable(victim, responses)) {
+			this.#world.lossCounts.startedEmpty++;
+			victim.emptied = new EmptiedMember(victim, this.#world);
+			this.#keepRunning(victim, victim.emptied);
+		} else if (this.#world.isSafetyPhase) {
+			this.#world.timeline.after(this.#dice.skewed(RESTART_DELAY), () => this.#startWiped(victim));
 		}
 	}
 
-	#queryPeers({ slot }: Member): readonly ReportedCluster[] {
+	/**
+	 * A member that has never published its name counts as new. So do founders that have no data and are a majority of the founders, and a joining
+	 * member whose name is missing from the stores of half of the voters.
+	 */
+	#isDetectable(victim: Member, responses: readonly PeerResponse[]): boolean {
+		const { facts, members } = this.#world;
+		if (!facts.table.members.some(({ id, name }) => id === victim.id && name !== '')) {
+			return false;
+		}
+		const founders = members.filter(({ isFounder }) => isFounder);
+		const empty = founders.filter(({ loss, isAbstaining }) => loss === 'wiped' || isAbstaining);
+		return victim.isFounder ? empty.length <= founders.length / 2 : !isConfirmedAsNew(victim.id, responses);
+	}
+
+	#keepRunning(victim: Member, emptied: Member): void {
+		if (victim.isGone || !this.#world.isSafetyPhase) {
+			emptied.crash('shut down by the operator');
+			return;
+		}
+		emptied.start();
+		this.#world.timeline.after(1 + this.#dice.below(2 * RESTART_DELAY), () => this.#keepRunning(victim, emptied));
+	}
+
+	/** Each peer may fail to respond in time. In one of three attempts, all do. */
+	#queryPeers({ slot }: Member): readonly PeerResponse[] {
 		const { members, network } = this.#world;
 		const reached = members.filter((other) => other.slot !== slot && !network.isCut(slot, other.slot) && !network.isCut(other.slot, slot));
-		return this.#dice.shuffled(reached).flatMap(({ process }) => (process === null || this.#dice.oneIn(4) ? [] : [process.links.reportedCluster]));
+		const responding = this.#dice.oneIn(3) ? [] : this.#dice.shuffled(reached);
+		return responding.flatMap(({ process }) => (process === null || this.#dice.oneIn(4) ? [] : [process.links.membersResponse]));
 	}
 }
 
@@ -181,7 +205,9 @@ function refusalOf({ id, isFounder }: Member, reports: readonly ReportedCluster[
 			return null;
 		}
 		const [first] = reports;
-		assert(first !== undefined, 'no peer was queried');
+		if (first === undefined) {
+			return 'no peer responds';
+		}
 		const list = first.members.map((member) => ({ name: member.id, urls: member.peerUrls }));
 		const match = agreedMatch({ name: id, initialCluster: list }, reports);
 		return match?.ok === true ? null : (match?.problem ?? 'no peer reports a matching cluster');

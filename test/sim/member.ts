@@ -32,6 +32,8 @@ export interface MemberCounts {
 	refusedStarts: number;
 	/** Processes that exited because their member had been removed. */
 	removalExits: number;
+	/** Processes that had started on emptied disks, and exited once they learned of the loss. */
+	emptiedExits: number;
 }
 
 export interface MemberWorld {
@@ -90,6 +92,9 @@ export class Member implements MemberContext {
 	loss: Loss | null = null;
 	/** True once the member has refused to start. It then stays down. */
 	hasRefused = false;
+	isAbstaining: boolean;
+	/** The process that runs under this member's ID after its disks were wiped, or null. */
+	emptied: Member | null = null;
 
 	readonly isClone: boolean = false;
 	side: Slot;
@@ -101,6 +106,7 @@ export class Member implements MemberContext {
 		this.id = identity.id;
 		this.machine = identity.machine;
 		this.isFounder = identity.isFounder;
+		this.isAbstaining = identity.isFounder && plan.members > 1;
 		this.urls = [peerUrl(identity.machine)];
 		this.plan = plan;
 		this.dice = world.random;
@@ -133,7 +139,7 @@ export class Member implements MemberContext {
 		return this.#removalExits > 0;
 	}
 
-	/** True if the member can be counted toward a quorum. */
+	/** True if the member has its data, and stays in the cluster. It counts toward a quorum unless it abstains. */
 	get isReliable(): boolean {
 		return this.isAlive && !this.hasLeft;
 	}
@@ -220,6 +226,10 @@ export class Member implements MemberContext {
 	}
 
 	// ---- MemberContext
+
+	saveAbstention(isAbstaining: boolean): void {
+		this.isAbstaining = isAbstaining;
+	}
 
 	onCloneVerdict(): void {
 		this.#world.fail(new Violation('clones stay out', 'a member that only restarted or moved was taken for a clone'), `member ${this.slot}`);

@@ -5,7 +5,7 @@
  */
 import type { Slot } from '../../src/base/brand.ts';
 import { FatalError } from '../../src/base/exit-codes.ts';
-import { agreedMatch, type JoiningMember, type ReportedCluster } from '../../src/state/members/joining.ts';
+import { agreedMatch, isConfirmedAsNew, type JoiningMember, type PeerResponse } from '../../src/state/members/joining.ts';
 import type { MemberRecord } from '../../src/state/members/record.ts';
 import { type Identity, machineOf } from './bootstrap.ts';
 import type { MembershipFacts } from './checkers/membership-facts.ts';
@@ -27,6 +27,7 @@ export interface OperatorWorld {
 	readonly quorumGuard: QuorumGuard;
 	readonly members: readonly Member[];
 	readonly operatorCounts: OperatorCounts;
+	readonly isSafetyPhase: boolean;
 	addMember(identity: Identity): Member;
 	note(slot: Slot, what: () => string): void;
 }
@@ -68,9 +69,12 @@ export class Operator {
 			former.isGone = true;
 			former.crash('shut down by the operator');
 		}
-		const { list, reports } = this.#queryPeers(record);
+		const { list, responses } = this.#queryPeers(record);
 		try {
-			const match = agreedMatch({ name: record.id, initialCluster: list }, reports);
+			const match = agreedMatch(
+				{ name: record.id, initialCluster: list },
+				responses.map(({ report }) => report),
+			);
 			if (match?.ok !== true) {
 				counts.joinsRefused++;
 				return;
@@ -79,8 +83,15 @@ export class Operator {
 			if (id !== record.id || slot !== record.slot) {
 				throw new Violation('a member is itself', `the peers report ${id} in slot ${slot}, expected ${record.id} in slot ${record.slot}`);
 			}
+			const isAbstaining = !isConfirmedAsNew(id, responses);
+			if (isAbstaining && !(this.#world.isSafetyPhase && quorumGuard.mayLose(record.slot))) {
+				// The cluster needs this member's vote, so the operator waits until enough members respond.
+				return;
+			}
 			counts.joined++;
-			this.#world.addMember({ id, slot: slot as Slot, machine, isFounder: false }).start();
+			const member = this.#world.addMember({ id, slot: slot as Slot, machine, isFounder: false });
+			member.isAbstaining = isAbstaining;
+			member.start();
 		} catch (error) {
 			if (!(error instanceof FatalError)) {
 				throw error;
@@ -91,13 +102,13 @@ export class Operator {
 	}
 
 	/** Queries some running members, including one that knows the new member. The initial cluster list is taken from that one. */
-	#queryPeers({ id }: MemberRecord): { readonly list: JoiningMember['initialCluster']; readonly reports: readonly ReportedCluster[] } {
-		const responses = this.#world.members.flatMap(({ process }) => (process === null ? [] : [process.links.reportedCluster]));
-		const informed = this.#dice.shuffled(responses.filter(({ members }) => members.some((member) => member.id === id)))[0];
+	#queryPeers({ id }: MemberRecord): { readonly list: JoiningMember['initialCluster']; readonly responses: readonly PeerResponse[] } {
+		const responses = this.#world.members.flatMap(({ process }) => (process === null ? [] : [process.links.membersResponse]));
+		const informed = this.#dice.shuffled(responses.filter(({ report }) => report.members.some((member) => member.id === id)))[0];
 		const others = responses.filter((each) => each !== informed && this.#dice.oneIn(2));
 		return {
-			list: (informed?.members ?? []).map((member) => ({ name: member.id, urls: member.peerUrls })),
-			reports: informed === undefined ? [] : this.#dice.shuffled([informed, ...others]),
+			list: (informed?.report.members ?? []).map((member) => ({ name: member.id, urls: member.peerUrls })),
+			responses: informed === undefined ? [] : this.#dice.shuffled([informed, ...others]),
 		};
 	}
 }

@@ -20,6 +20,9 @@ export interface Change {
 /** No new change is requested while this many have a pending or unknown outcome. */
 export const PENDING_MAX = 4;
 
+/** A member that is only down still votes. One that has lost its data, has left or abstains is out. */
+export type Standing = 'votes' | 'unstarted' | 'out';
+
 export interface KnownUpTo {
 	readonly slot: Slot;
 	readonly upTo: number;
@@ -27,17 +30,17 @@ export interface KnownUpTo {
 
 export class QuorumGuard {
 	readonly #facts: MembershipFacts;
-	readonly #isAlive: (slot: Slot) => boolean;
+	readonly #standingOf: (slot: Slot) => Standing;
 	readonly #known: () => readonly KnownUpTo[];
 	/** Changes that were requested and have no response yet. */
 	readonly #pending = new Set<Change>();
 	/** Changes whose outcome is unknown, because the request timed out or its error was ambiguous. */
 	readonly #unknown = new Set<Change>();
 
-	/** `isAlive` is also true for a member that has yet to start. `known` returns each reliable member's durable commit index. */
-	constructor(facts: MembershipFacts, isAlive: (slot: Slot) => boolean, known: () => readonly KnownUpTo[]) {
+	/** `known` returns each reliable member's durable commit index. */
+	constructor(facts: MembershipFacts, standingOf: (slot: Slot) => Standing, known: () => readonly KnownUpTo[]) {
 		this.#facts = facts;
-		this.#isAlive = isAlive;
+		this.#standingOf = standingOf;
 		this.#known = known;
 	}
 
@@ -78,19 +81,16 @@ export class QuorumGuard {
 
 	mayLose(slot: Slot): boolean {
 		// No member may be lost before the first membership is committed.
-		return (
-			this.#facts.latest !== null &&
-			this.possibleVoterSets([]).every((voters) => hasMajority(voters, (voter) => voter !== slot && this.#lives(voter)))
-		);
+		return this.#facts.latest !== null && this.possibleVoterSets([]).every((voters) => this.#mayElect(voters, (voter) => voter !== slot));
 	}
 
 	mayRequest(change: Change): boolean {
-		return this.possibleVoterSets([change]).every((voters) => voters.size > 0 && hasMajority(voters, (voter) => this.#lives(voter)));
+		return this.possibleVoterSets([change]).every((voters) => voters.size > 0 && this.#mayElect(voters, () => true));
 	}
 
 	/** True if `core`, together with the members yet to be added, is a quorum of every possible membership. */
 	isAlwaysQuorum(core: ReadonlySet<Slot>): boolean {
-		return this.possibleVoterSets([]).every((voters) => hasMajority(voters, (voter) => typeof voter === 'string' || core.has(voter)));
+		return this.possibleVoterSets([]).every((voters) => this.#mayElect(voters, (voter) => typeof voter === 'string' || core.has(voter)));
 	}
 
 	/** Returns every voter set that may be in effect now, later, or after a crash reverts a member. A joint configuration contributes both halves. */
@@ -127,15 +127,14 @@ export class QuorumGuard {
 		return history.slice(Math.max(0, oldest));
 	}
 
-	#lives(voter: Voter): boolean {
-		return typeof voter === 'string' || this.#isAlive(voter);
+	/** A member that has yet to start votes at once only if half of the voters confirm that it is new (src/state/members/joining.ts). */
+	#mayElect(voters: ReadonlySet<Voter>, isAvailable: (voter: Voter) => boolean): boolean {
+		const standings = [...voters].filter(isAvailable).map((voter) => (typeof voter === 'string' ? 'unstarted' : this.#standingOf(voter)));
+		const voting = standings.filter((standing) => standing === 'votes').length;
+		return voting >= voters.size / 2 && standings.filter((standing) => standing !== 'out').length > voters.size / 2;
 	}
 }
 
 function isOn(peerUrls: readonly string[], comes: Voter): boolean {
 	return comes === `machine ${machineOf(peerUrls[0] ?? '')}`;
-}
-
-function hasMajority(voters: ReadonlySet<Voter>, holds: (voter: Voter) => boolean): boolean {
-	return [...voters].filter(holds).length > voters.size / 2;
 }

@@ -41,9 +41,9 @@ export function zeroCounts(): WorldCounts {
 			lostSteps: 0,
 		},
 		faults: { crashes: 0, powerCuts: 0, pauses: 0, stalledThreads: 0, partitions: 0, oneWayCuts: 0, clogs: 0, stops: 0 },
-		losses: { wiped: 0, damagedLogs: 0, lostLogs: 0, damagedStores: 0 },
+		losses: { wiped: 0, startedEmpty: 0, damagedLogs: 0, lostLogs: 0, damagedStores: 0 },
 		clones: { clonesStarted: 0, clonesMarked: 0, clonesUndetectable: 0, reverseConnections: 0 },
-		members: { driftingClocks: 0, slowStores: 0, refusedStarts: 0, removalExits: 0 },
+		members: { driftingClocks: 0, slowStores: 0, refusedStarts: 0, removalExits: 0, emptiedExits: 0 },
 		changes: {
 			changesRequested: 0,
 			add: 0,

@@ -31,7 +31,7 @@ import { NoopObserver, type Observer } from './observer.ts';
 import { Operator, type OperatorCounts } from './operator.ts';
 import type { Plan } from './plan.ts';
 import type { Process } from './process.ts';
-import { QuorumGuard } from './quorum-guard.ts';
+import { QuorumGuard, type Standing } from './quorum-guard.ts';
 import { Requests } from './requests.ts';
 import { Sessions } from './sessions.ts';
 import { SECOND, Timeline } from './timeline.ts';
@@ -105,7 +105,7 @@ export class World implements MemberWorld {
 		});
 		this.quorumGuard = new QuorumGuard(
 			facts,
-			(slot) => this.members.find((member) => member.slot === slot)?.isReliable ?? true,
+			(slot) => this.#standingOf(slot),
 			() => this.members.filter(({ isReliable }) => isReliable).map(({ slot, durableCommit }) => ({ slot, upTo: durableCommit })),
 		);
 		this.#faults = new Faults(plan.faults, this, this.random.fork());
@@ -270,7 +270,16 @@ export class World implements MemberWorld {
 
 	/** Only the member that was most recently created on a machine can be running there. */
 	listenerAt(machine: number): SimLinks | null {
-		return this.members.findLast((member) => member.machine === machine)?.process?.links ?? null;
+		const member = this.members.findLast((each) => each.machine === machine);
+		return (member?.emptied ?? member)?.process?.links ?? null;
+	}
+
+	#standingOf(slot: Slot): Standing {
+		const member = this.members.find((each) => each.slot === slot);
+		if (member === undefined) {
+			return 'unstarted';
+		}
+		return member.isReliable && !member.isAbstaining ? 'votes' : 'out';
 	}
 
 	#onSend(from: Slot, bytes: Uint8Array): void {

@@ -9,15 +9,15 @@ import type { Entry, EntryId, LogSummary } from '../../raft/state.ts';
 import { reconcile } from '../../storage/wal/reconcile.ts';
 
 /** Throws FatalError if the log and the store are inconsistent. */
-export function bootState(log: LogOpened, store: StoreOpened, bootstrap: Uint8Array | null): BootState {
+export function bootState(log: LogOpened, store: StoreOpened, { bootstrap, isAbstaining }: Pick<BootState, 'bootstrap' | 'isAbstaining'>): BootState {
 	const { membership } = store;
 	const found = reconcile(log, store);
 	if (found.kind === 'reset') {
-		return { log: emptyAfter(log, found.to), applied: found.to, membership, bootstrap: null, resetTo: found.to, isMarkStale: false };
+		return { log: emptyAfter(log, found.to), applied: found.to, membership, bootstrap: null, isAbstaining, resetTo: found.to, isMarkStale: false };
 	}
 	const isNew = log.term === 0 && log.last === 0 && store.applied === 0;
 	const { log: summary, applied } = found;
-	return { log: summary, applied, membership, bootstrap: isNew ? bootstrap : null, resetTo: null, isMarkStale: log.mark !== null };
+	return { log: summary, applied, membership, bootstrap: isNew ? bootstrap : null, isAbstaining, resetTo: null, isMarkStale: log.mark !== null };
 }
 
 /** Returns a summary of an empty log that starts after `point`, with the same term and vote. The core's first write performs this reset. */

@@ -23,6 +23,7 @@ import type { RaftRole } from '../../raft/output.ts';
 import { DEFAULT_PLACEMENT, type PlacementSettings } from '../../raft/placement/planner.ts';
 import type { Entry } from '../../raft/state.ts';
 import { type Actor, type Outbox, postToAll } from '../actor.ts';
+import { Abstention, type AbstentionMarker } from './abstention.ts';
 import { bootState, toAppend, toColumns, toEntries, toFrame } from './columns.ts';
 import { RaftMeter } from './metrics.ts';
 import { NO_PLACEMENT, RaftPlacement } from './placement.ts';
@@ -51,6 +52,7 @@ export interface RaftActorPorts {
 	readonly random: Random;
 	readonly logger: Logger;
 	readonly clock: Clock;
+	readonly marker: AbstentionMarker;
 	/** Runs a task after a short delay, and returns a cancel function. If omitted, followers are sent each new commit index immediately. */
 	readonly defer?: Defer;
 	/** If set, storage stalls are reported to the API workers. `probe` tests the disk; it is null if a hung disk would block this thread too. */
@@ -65,6 +67,7 @@ export class RaftActor implements Actor<'raft'> {
 	readonly #meter: RaftMeter;
 	readonly #tuning: RaftTuning;
 	readonly #placement: RaftPlacement;
+	readonly #abstention: Abstention;
 	readonly #stages: WriteStages;
 	readonly #defer: Defer | null;
 	readonly #storage: StallDetector | null;
@@ -96,6 +99,7 @@ export class RaftActor implements Actor<'raft'> {
 		const tickMilliseconds = MILLISECONDS_PER_SECOND * (options.tickSeconds ?? 1);
 		this.#tuning = new RaftTuning(options.config, tickMilliseconds, ports.logger);
 		const { self, boot } = options.config;
+		this.#abstention = new Abstention(self, ports);
 		const settings = options.placement ?? DEFAULT_PLACEMENT;
 		this.#placement = new RaftPlacement({ self, boot, settings, tickMilliseconds }, ports);
 		this.#storage = ports.storage === undefined ? null : new StallDetector(tickMilliseconds, ports.storage.probe);
@@ -109,6 +113,7 @@ export class RaftActor implements Actor<'raft'> {
 		} else if (message.kind === 'store_opened') {
 			this.#store = message;
 		} else if (message.kind === 'members_changed') {
+			this.#abstention.membersChanged(message.members);
 			this.#placement.members = message.members;
 			return;
 		} else if (message.kind === 'disk_changed') {
@@ -127,7 +132,7 @@ export class RaftActor implements Actor<'raft'> {
 		if (this.#log !== null && this.#store !== null) {
 			this.#core = new RaftCore(
 				{ ...this.#options.config, defersCommitNotice: this.#defer !== null, isAccessChange },
-				bootState(this.#log, this.#store, this.#options.bootstrap),
+				bootState(this.#log, this.#store, { bootstrap: this.#options.bootstrap, isAbstaining: this.#abstention.isMarked }),
 				this.#random,
 			);
 			this.#placement.opened(this.#core);
@@ -157,6 +162,7 @@ export class RaftActor implements Actor<'raft'> {
 		if (core === null) {
 			return;
 		}
+		this.#abstention.save(core);
 		this.#placement.announceTransfer(core);
 		const output = core.takeOutput();
 		const outbox = this.#outbox;
@@ -375,6 +381,7 @@ export class RaftActor implements Actor<'raft'> {
 			this.#logger.log('warn', 'dropped a malformed peer message', { from: message.from, bytes: message.bytes.length });
 			return;
 		}
+		this.#abstention.received(core, envelope);
 		if (this.#isLeader && (envelope.message.kind === 'append_accepted' || envelope.message.kind === 'heartbeat_status')) {
 			this.#stages.acknowledged(envelope.from, envelope.message.match);
 		}

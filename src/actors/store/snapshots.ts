@@ -79,8 +79,9 @@ export class StoreSnapshots {
 				throw new FatalError('store_damaged', `store: snapshot ${path} is at index ${found}, expected ${index} in term ${term}`);
 			}
 			environment.discardFile(path);
-			outbox.post('raft', { kind: 'restored', index, term, membership });
+			// Invariant: the raft actor learns of the members' names first (actors/raft/abstention.ts).
 			announce();
+			outbox.post('raft', { kind: 'restored', index, term, membership });
 			moves.toSnapshot();
 		});
 	}

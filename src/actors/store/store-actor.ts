@@ -446,10 +446,6 @@ export class StoreActor implements Actor<'store'> {
 		this.#commits.applied(this.#reportedPoint, this.#keyspace, responses, batch.needsCommit);
 		responses.forStore((requestId, code, response) => this.#commands.settled(requestId, code, response));
 		const membership = batch.changes.includes('members') ? environment.engine.read(membershipOf) : null;
-		outbox.post('raft', { kind: 'applied', upTo: this.#applied.index, membership, at: this.#ports.clock() });
-		if (batch.changes.includes('times')) {
-			this.#notifier.tuned();
-		}
 		if (membership !== null && environment.engine.read(removedIds).length > 0) {
 			// Make the removal durable now. The removed member exits permanently, so if a crash undid the removal, this member might wait for its vote.
 			const isTaken = this.#checkpoints.takeNow(this.#applied);
@@ -457,6 +453,11 @@ export class StoreActor implements Actor<'store'> {
 		}
 		if (membership !== null || batch.changes.includes('upgrade') || batch.changes.includes('versions')) {
 			this.#notifier.members();
+		}
+		// Invariant: the raft actor learns of the members' names before the index at which they were published (actors/raft/abstention.ts).
+		outbox.post('raft', { kind: 'applied', upTo: this.#applied.index, membership, at: this.#ports.clock() });
+		if (batch.changes.includes('times')) {
+			this.#notifier.tuned();
 		}
 		if (batch.changes.includes('upgrade')) {
 			resendTenants(environment.engine, this.#commands);

@@ -28,6 +28,12 @@ export interface ReportedCluster {
 	readonly restoredState?: string;
 }
 
+export interface PeerResponse {
+	/** The peer URL at which the report was fetched. */
+	readonly url: string;
+	readonly report: ReportedCluster;
+}
+
 /** The values of --name and --initial-cluster. */
 export interface JoiningMember {
 	readonly name: string;
@@ -81,12 +87,31 @@ export function refuseIfFounded(own: { readonly memberId: string; readonly clust
 	}
 }
 
+/**
+ * True if the voters that list a joining member without a name overlap with every quorum that could have committed its name. The member has then not
+ * run before. Otherwise it must abstain from elections (src/raft/abstention.ts).
+ */
+export function isConfirmedAsNew(memberId: string, responses: readonly PeerResponse[]): boolean {
+	const informed = responses.filter(({ report }) => report.members.some(({ id }) => id === memberId));
+	const hasResponded = ({ peerUrls }: ReportedMember): boolean => informed.some(({ url }) => peerUrls.some((each) => areSameUrls([each], [url])));
+	const isCovered = ({ members }: ReportedCluster): boolean => {
+		const voters = members.filter(({ learner }) => learner !== true);
+		// Two voters cannot lose a minority, and need both votes.
+		return voters.length <= 2 || voters.filter(hasResponded).length >= voters.length / 2;
+	};
+	return informed.length > 0 && informed.every(({ report }) => isCovered(report));
+}
+
+export function dataLostError({ id, name }: { readonly id: string; readonly name: string }): FatalError {
+	const remedy = `if the data is lost, empty the directory, and run 'quorate member replace ${name || 'NAME'}' on the host of another member`;
+	return new FatalError('member_known', `member ${id} has already been bootstrapped, but its data is not in this data directory: ${remedy}`);
+}
+
 function refuseIfStarted(memberId: string, reports: readonly ReportedCluster[]): void {
 	for (const { members } of reports) {
 		const known = members.find(({ id, name }) => id === memberId && name !== '');
 		if (known !== undefined) {
-			const remedy = `if the data is lost, run 'quorate member replace ${known.name}' on the host of another member`;
-			throw new FatalError('member_known', `member ${memberId} has already been bootstrapped, but its data is not in this data directory: ${remedy}`);
+			throw dataLostError(known);
 		}
 	}
 }

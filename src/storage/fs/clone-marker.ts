@@ -8,13 +8,14 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError } from '../../base/exit-codes.ts';
 import { orNull, reasonOf } from '../../base/reason.ts';
+import { ABSTENTION_MARKER } from './abstention-marker.ts';
 import { ensureFile, fsyncDirectory, replaceFile } from './durable-files.ts';
 import { heldPath } from './held-directories.ts';
 
 const CLONE_MARKER = 'clone-detected';
 const FORCED_AT = 'forced-at';
 /** These files describe the member's data, and must not outlast it. */
-export const CLONE_FILES: readonly string[] = [CLONE_MARKER, FORCED_AT];
+export const CLONE_FILES: readonly string[] = [CLONE_MARKER, FORCED_AT, ABSTENTION_MARKER];
 
 /** Returns the error that must end the process. `witness` is the ID of the member that detected the clone. */
 export function markAsClone(directory: string, witness: string): FatalError {
@@ -37,6 +38,7 @@ export function refuseClone(directory: string): void {
 /** Must be called once the entry that removes all other members is durable. Durable on return. */
 export function markAsForced(directory: string, index: number): void {
 	rmSync(heldPath(directory, CLONE_MARKER), { force: true });
+	rmSync(heldPath(directory, ABSTENTION_MARKER), { force: true });
 	replaceFile(join(directory, FORCED_AT), new TextEncoder().encode(`${index}\n`));
 }
 

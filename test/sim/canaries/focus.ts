@@ -24,6 +24,15 @@ const CALM = {
 	leases: { clients: 0 },
 };
 
+const LOST_DISKS = {
+	...CALM,
+	stormMicroseconds: 12 * SECOND,
+	electionTicks: 3,
+	faults: { ...NO_FAULTS, crash: 2 * SECOND, powerCut: 8 * SECOND, pause: 4 * SECOND, partition: SECOND },
+	losses: { mean: 2 * SECOND, wipe: 1, damageLog: 0, loseLog: 0, damageStore: 0 },
+	clones: { isEnabled: false },
+};
+
 export const FOCUS = {
 	/** A deposed leader keeps receiving reads. */
 	reads: {
@@ -47,6 +56,9 @@ export const FOCUS = {
 		leases: { clients: 2, lockPercent: 80 },
 		clones: { isEnabled: true, mean: SECOND },
 	},
+	/** A minority loses its disks and boots again, while partitions and crashes leave other members behind. */
+	lostDisks: LOST_DISKS,
+	lostDisksOfFive: { ...LOST_DISKS, members: 5 },
 	/** Frequent leader changes, with checkQuorum on, so that a partitioned leader must step down on its own timer. */
 	leaderChanges: {
 		members: 3,

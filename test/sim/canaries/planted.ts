@@ -8,6 +8,7 @@ import type { PlantedBug, PortBug } from './bug.ts';
 import { PLANTED_CLONES } from './planted-clones.ts';
 import { PLANTED_LEADERSHIP } from './planted-leadership.ts';
 import { PLANTED_LIMITS } from './planted-limits.ts';
+import { PLANTED_LOSSES } from './planted-losses.ts';
 import { PLANTED_PROMISES } from './planted-promises.ts';
 import { PLANTED_REPLICAS } from './planted-replicas.ts';
 import { PLANTED_SESSIONS } from './planted-sessions.ts';
@@ -343,6 +344,7 @@ export const PLANTED: readonly PlantedBug[] = [
 	},
 	...PLANTED_REPLICAS,
 	...PLANTED_CLONES,
+	...PLANTED_LOSSES,
 	...PLANTED_PROMISES,
 	...PLANTED_LEADERSHIP,
 	...PLANTED_SESSIONS,

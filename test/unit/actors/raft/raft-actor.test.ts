@@ -58,6 +58,8 @@ function membershipOf(slots: readonly number[], index: number): Membership {
 	return { index: index as Index, voters: slots as readonly Slot[], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 }
 
+const NOT_ABSTAINING = { isSet: () => false, set: () => {} };
+
 /** The actor and the messages that it has posted. The test stands in for all other actors. */
 class Harness {
 	posted: Posted[] = [];
@@ -71,6 +73,7 @@ class Harness {
 				outbox: { post: (to, message, workerId = 0) => this.#note(to, message, workerId) },
 				random: new SeededRandom(1),
 				clock: STOPPED_CLOCK,
+				marker: NOT_ABSTAINING,
 				storage: { probe: null },
 				logger: { log: (level, message, fields) => this.logged.push([level, message, fields]), isEnabled: () => true },
 			},
@@ -432,7 +435,13 @@ test('raft actor: with automatic tuning, the silence of a leader is reported in 
 	const posted = [];
 	const config = { ...CONFIG, electionTicks: 100, heartbeatTicks: 10, tuning: { electionTicksMin: 15, electionTicksMax: 500 } };
 	const outbox = { post: (_to, message) => posted.push(message) };
-	const ports = { outbox, random: { below: () => 0 }, clock: STOPPED_CLOCK, logger: { log: () => {}, isEnabled: () => false } };
+	const ports = {
+		outbox,
+		random: { below: () => 0 },
+		clock: STOPPED_CLOCK,
+		marker: NOT_ABSTAINING,
+		logger: { log: () => {}, isEnabled: () => false },
+	};
 	const actor = new RaftActor({ config, bootstrap: null, apiWorkers: 1, watchWorkers: 1 }, ports);
 	actor.receive(LOG_OPENED);
 	actor.receive({ ...STORE_OPENED, membership: membershipOf([1, 2, 3], 0) });

@@ -85,6 +85,7 @@ export class Disk {
 			membership,
 			bootstrap: isNew ? bootstrap : null,
 			resetTo,
+			isAbstaining: false,
 			isMarkStale: resetTo === null && this.mark !== null,
 		};
 	}

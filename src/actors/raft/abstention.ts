@@ -1,0 +1,69 @@
+/**
+ * Records durably whether this member abstains from elections (src/raft/abstention.ts), and ends a member that turns out to have lost its data.
+ *
+ * A member publishes its name only after the end of its abstention is durable. If the name is known earlier, it was published from another data
+ * directory.
+ */
+import type { Slot } from '../../base/brand.ts';
+import type { Logger } from '../../protocol/interfaces/logger.ts';
+import type { ClusterMember } from '../../protocol/messages.ts';
+import type { RaftCore } from '../../raft/core.ts';
+import type { Envelope } from '../../raft/message.ts';
+import { dataLostError } from '../../state/members/joining.ts';
+
+/** A flag in the data directory. It is set before a member's first start, unless the peers have confirmed that the member is new. */
+export interface AbstentionMarker {
+	isSet(): boolean;
+	/** Durable on return. */
+	set(isAbstaining: boolean): void;
+}
+
+export class Abstention {
+	readonly #self: Slot;
+	readonly #marker: AbstentionMarker;
+	readonly #logger: Logger;
+	#isMarked: boolean;
+	#member: ClusterMember | null = null;
+	#hasWarned = false;
+
+	constructor(self: Slot, { marker, logger }: { readonly marker: AbstentionMarker; readonly logger: Logger }) {
+		this.#self = self;
+		this.#marker = marker;
+		this.#logger = logger;
+		this.#isMarked = marker.isSet();
+	}
+
+	get isMarked(): boolean {
+		return this.#isMarked;
+	}
+
+	/** The store reports the members before the applied index, so this check comes before the core can end the abstention. */
+	membersChanged(members: readonly ClusterMember[]): void {
+		this.#member = members.find(({ slot }) => slot === this.#self) ?? null;
+		if (this.#isMarked && this.#member !== null && this.#member.name !== '') {
+			throw dataLostError(this.#member);
+		}
+	}
+
+	received(core: RaftCore, { from, message }: Envelope): void {
+		if (core.hasAlwaysBeenAlone && this.#member !== null) {
+			// The first member of a cluster that has grown was started empty with its original options. The marker keeps it from serving after a restart.
+			this.#marker.set(true);
+			throw dataLostError(this.#member);
+		}
+		const isRequest = message.kind === 'pre_vote_request' || message.kind === 'vote_request';
+		if (this.#isMarked && !this.#hasWarned && isRequest && !core.mayElect(message.lastIndex)) {
+			this.#hasWarned = true;
+			const remedy = 'start the other members; if their data is lost for good, run quorate recover on a member that has data';
+			this.#logger.log('warn', 'this member started without data, and votes only after it has caught up with a leader', { candidate: from, remedy });
+		}
+	}
+
+	/** Must be called before the core's output is posted, because that output may have a vote or this member's name. */
+	save(core: RaftCore): void {
+		if (this.#isMarked && !core.isAbstaining) {
+			this.#marker.set(false);
+			this.#isMarked = false;
+		}
+	}
+}
