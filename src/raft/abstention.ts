@@ -1,7 +1,7 @@
 /**
  * Keeps a member that started with an empty data directory out of elections. It cannot tell a first start from the loss of its disk. After a loss,
  * its vote could elect a candidate that lacks entries which the member had acknowledged. It therefore *abstains*: it neither votes nor campaigns,
- * and proposes nothing, until one of two things happens.
+ * confirms no read and proposes nothing, until one of two things happens.
  *
  * 1. It takes part in the election that founds the cluster, in which its log and the candidate's have only the initial membership. The pre-vote of
  *    that election has found a quorum of such logs, so no entry can have been committed unless a majority has lost its data.

@@ -93,7 +93,7 @@ export function onHeartbeat(replica: Replica, envelope: Envelope, heartbeat: Hea
 		log.commitTo(heartbeat.commit);
 	}
 	// The reply needs no fsync: it only confirms that we have not voted in a newer term, and votes are always fsynced before they are sent.
-	const { read } = heartbeat;
+	const read = replica.isAbstaining ? 0 : heartbeat.read;
 	if (replica.takingPromises.has(envelope.from)) {
 		const match = replica.durableMatch;
 		replica.draft.send(envelope.from, replica.term, { kind: 'heartbeat_status', read, match, hasWatchers: replica.hasWatchers });

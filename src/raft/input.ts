@@ -70,8 +70,11 @@ export type RaftInput =
 	/** Transfers leadership. A target of NO_MEMBER selects the best successor. */
 	| { readonly kind: 'transfer'; readonly target: Slot; readonly reason: TransferReason };
 
-/** The optional messages that another member's release understands: those of promises.ts, and those of witnesses.ts. */
+/** What another member has reported in the handshake of a connection. */
 export interface PeerFeatures {
+	/** True if its member list has the name of this member, which must therefore have run before. */
+	readonly knowsName: boolean;
+	/** The optional messages that its release understands: those of promises.ts, and those of witnesses.ts. */
 	readonly takesPromises: boolean;
 	readonly takesWitnesses: boolean;
 }

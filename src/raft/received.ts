@@ -182,7 +182,9 @@ function dispatchRead(replica: Replica, envelope: Envelope, message: Extract<Pee
 			return;
 		case 'witness_request':
 			// Like a heartbeat reply, this needs no fsync: it only confirms that we have not voted in a newer term.
-			replica.draft.send(envelope.from, replica.term, { kind: 'witness_reply', context: message.context });
+			if (!replica.isAbstaining) {
+				replica.draft.send(envelope.from, replica.term, { kind: 'witness_reply', context: message.context });
+			}
 			return;
 		case 'witness_reply':
 			replica.forwardedReads.onWitnessReply(envelope.from, message.context);

@@ -20,7 +20,7 @@ const PUTS = Number(process.env['PUTS'] ?? 20);
 /** An empty entry uses the default placement of the tests. */
 const PLACEMENTS = (process.env['PLACEMENTS'] ?? '').split(',');
 const OLD = (process.env['RELEASE'] ?? '97e76144') as Release;
-const OLD_PROTOCOL = { '97e76144': 2, c930bd53: 5, '2b6cf482': 5, '01220145': 5, '6b736ae3': 5, '052b9a85': 5, '54ff9dc3': 5 }[OLD];
+const OLD_PROTOCOL = { '97e76144': 2, c930bd53: 5, '2b6cf482': 5, '01220145': 5, '6b736ae3': 5, '052b9a85': 5, '54ff9dc3': 5, '70a90c39': 5 }[OLD];
 const FLAGS = { 'snapshot-count': '100', 'snapshot-catchup-entries': '100', 'corrupt-check-time': '2s' };
 
 class Roll {

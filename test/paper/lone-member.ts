@@ -22,6 +22,7 @@ export interface LoneOptions {
 	readonly membership?: Membership;
 	/** True if the member writes the first entry of a new cluster. */
 	readonly bootstraps?: boolean;
+	readonly isAbstaining?: boolean;
 	readonly config?: Partial<RaftConfig>;
 	readonly random?: Random;
 }
@@ -84,7 +85,7 @@ export class LoneMember {
 				applied: { index: applied as Index, term: (terms[applied - 1] ?? 0) as Term },
 				membership: options.membership ?? membershipOf(voters),
 				bootstrap: options.bootstraps === true ? new Uint8Array(1) : null,
-				isAbstaining: false,
+				isAbstaining: options.isAbstaining === true,
 				isMarkStale: false,
 				resetTo: null,
 			},

@@ -30,7 +30,7 @@ import { StateMachineSafety } from './checkers/state-machine-safety.ts';
 import { TuningIsAnnounced } from './checkers/tuning-is-announced.ts';
 import { TuningIsMeasured } from './checkers/tuning-is-measured.ts';
 import { WatchStreams } from './checkers/watch-streams.ts';
-import type { Observer } from './observer.ts';
+import type { ObservedMember, Observer } from './observer.ts';
 import type { World } from './world.ts';
 
 export class Checkers {
@@ -68,7 +68,7 @@ export class Checkers {
 			new LeaderCompleteness(shadows, applied),
 			new PersistedBeforeAcknowledged(),
 			this.#checkpoints,
-			new CommittedIsDurable(shadows, this.facts, () => this.#world?.members.map((member) => member.observed) ?? []),
+			new CommittedIsDurable(shadows, this.facts, () => this.#disks()),
 			new ReadsAreConfirmed(this.facts),
 			new OffersAreWitnessed(this.facts),
 			new RecoveredLog(),
@@ -88,6 +88,11 @@ export class Checkers {
 	/** Gives the checkers access to the world, so that they can inspect disks even while their member is down. */
 	attach(world: World): void {
 		this.#world = world;
+	}
+
+	/** A leader also counts the fsyncs of an emptied member, until that member learns of its loss. */
+	#disks(): readonly ObservedMember[] {
+		return this.#world?.members.flatMap(({ observed, emptied }) => (emptied === null ? [observed] : [observed, emptied.observed])) ?? [];
 	}
 
 	/** Runs the checks that need the complete history. */

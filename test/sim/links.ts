@@ -5,6 +5,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Slot } from '../../src/base/brand.ts';
 import { ETCD_API_VERSION } from '../../src/base/version.ts';
+import { KNOWN_NAME_HEADER } from '../../src/net/peers/link.ts';
 import { type PeerCheck, PeerRoster } from '../../src/net/peers/roster.ts';
 import { peerTiming } from '../../src/net/peers/timing.ts';
 import type { LeaseRequest, LeaseResponse } from '../../src/protocol/interfaces/leader-leases.ts';
@@ -21,6 +22,8 @@ import { MILLISECOND, type Timeline } from './timeline.ts';
 /** The machine and the data directory on which a process runs. */
 export interface Host {
 	readonly isClone: boolean;
+	/** The marker in the data directory (src/raft/abstention.ts). */
+	readonly isAbstaining: boolean;
 	/** The member whose side this machine is on in a partition. */
 	readonly side: Slot;
 	/** Called when a peer refuses the process as a clone. */
@@ -118,6 +121,10 @@ export class SimLinks implements PeerLinks {
 	get membersResponse(): PeerResponse {
 		const members = this.#roster.members.map(({ id, slot, name, urls }) => ({ id, slot, name, peerUrls: urls }));
 		return { url: this.#local.urls[0] ?? '', report: { clusterId: this.#roster.clusterId ?? '', members } };
+	}
+
+	knowsNameOf(slot: Slot): boolean {
+		return KNOWN_NAME_HEADER in this.#roster.headersAbout(this.#others.get(slot)?.id ?? '');
 	}
 
 	check(headers: IncomingHttpHeaders): PeerCheck {

@@ -35,6 +35,8 @@ export interface LossWorld extends MemberWorld {
 
 /** A starting process reads all its startup data within this time. */
 const STARTUP_TIMEOUT = 30 * SECOND;
+const LAG = 500 * MILLISECOND;
+const BOOT_WITHIN = 3 * SECOND;
 const RESTART_DELAY = 300 * MILLISECOND;
 
 export class Losses {
@@ -52,11 +54,22 @@ export class Losses {
 		if (this.#plan.mean > 0) {
 			this.#world.timeline.after(1 + this.#dice.below(2 * this.#plan.mean), () => {
 				if (this.#world.isSafetyPhase) {
-					this.#loseOne();
+					this.#loseSoon();
 					this.begin();
 				}
 			});
 		}
+	}
+
+	/** Half of the losses come when a member has just missed some writes. */
+	#loseSoon(): void {
+		const { members, timeline } = this.#world;
+		const lagging = this.#dice.pick(members);
+		if (lagging.isUp && this.#dice.oneIn(2)) {
+			lagging.crash('machine failure', true);
+			timeline.after(LAG + this.#dice.below(BOOT_WITHIN), () => lagging.start());
+		}
+		timeline.after(LAG, () => this.#world.isSafetyPhase && this.#loseOne());
 	}
 
 	#loseOne(): void {
@@ -83,7 +96,18 @@ export class Losses {
 	#wipe(victim: Member): void {
 		this.#world.lossCounts.wiped++;
 		victim.lose('wiped');
+		if (this.#dice.oneIn(2)) {
+			this.#cutPower();
+		}
 		this.#world.timeline.after(this.#dice.skewed(RESTART_DELAY), () => this.#startWiped(victim));
+	}
+
+	/** The other members go down with the wiped one, and boot in any order. */
+	#cutPower(): void {
+		for (const member of this.#world.members.filter(({ isUp }) => isUp)) {
+			member.crash('power failure', true);
+			this.#world.timeline.after(this.#dice.below(BOOT_WITHIN), () => member.start());
+		}
 	}
 
 	#damageLog(victim: Member): void {

@@ -28,8 +28,6 @@ export interface MemberContext extends Identity, Host {
 	readonly commitMicroseconds: number;
 	/** Drift of this member's clock, which may be positive or negative. */
 	readonly driftPercent: number;
-	/** The marker in the data directory (src/raft/abstention.ts). */
-	readonly isAbstaining: boolean;
 	saveAbstention(isAbstaining: boolean): void;
 	logged(level: LogLevel, message: string, fields: LogFields): void;
 	failed(error: unknown, where: string): void;

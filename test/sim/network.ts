@@ -98,6 +98,10 @@ export class Network {
 		if (!from.host.isClone) {
 			this.#ports.onSend(from.slot, bytes);
 		}
+		if (from.host.isAbstaining && !this.isCut(from.slot, to.slot) && this.#listener(from, to) !== null) {
+			// No frame is sent without a handshake. Its result matters only to a member that abstains.
+			this.#noticeConnection(from, to.slot);
+		}
 		const frame = { from, to, channel, bytes, headers: from.headersTo(to), epoch: this.#listener(from, to)?.epoch ?? 0 };
 		if (!this.isHealed && dice.percent(this.#plan.lossPercent)) {
 			counts.lost++;
@@ -289,7 +293,8 @@ export class Network {
 		if (!from.connected.has(to)) {
 			from.connected.add(to);
 			const isCurrent = to !== this.#plan.oldSlot && from.slot !== this.#plan.oldSlot;
-			from.mailbox.run(() => from.events?.linkUp(to, { takesPromises: isCurrent, takesWitnesses: isCurrent }));
+			const knowsName = this.#ports.linksOf(to)?.knowsNameOf(from.slot) === true;
+			from.mailbox.run(() => from.events?.linkUp(to, { knowsName, takesPromises: isCurrent, takesWitnesses: isCurrent }));
 		}
 	}
 

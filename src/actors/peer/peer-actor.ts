@@ -122,8 +122,8 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 		this.#outbox.post('raft', { kind: 'received', from, bytes });
 	}
 
-	linkUp(member: Slot, { takesPromises, takesWitnesses }: PeerFeatures): void {
-		this.#outbox.post('raft', { kind: 'link_up', member, takesPromises, takesWitnesses });
+	linkUp(member: Slot, { knowsName, takesPromises, takesWitnesses }: PeerFeatures): void {
+		this.#outbox.post('raft', { kind: 'link_up', member, knowsName, takesPromises, takesWitnesses });
 	}
 
 	linkDown(member: Slot): void {

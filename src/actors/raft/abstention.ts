@@ -4,12 +4,11 @@
  * A member publishes its name only after the end of its abstention is durable. If the name is known earlier, it was published from another data
  * directory.
  */
-import type { Slot } from '../../base/brand.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { ClusterMember } from '../../protocol/messages.ts';
 import type { RaftCore } from '../../raft/core.ts';
 import type { Envelope } from '../../raft/message.ts';
-import { dataLostError } from '../../state/members/joining.ts';
+import { dataLostError, type MemberNames } from '../../state/members/joining.ts';
 
 /** A flag in the data directory. It is set before a member's first start, unless the peers have confirmed that the member is new. */
 export interface AbstentionMarker {
@@ -19,15 +18,14 @@ export interface AbstentionMarker {
 }
 
 export class Abstention {
-	readonly #self: Slot;
+	readonly #identity: MemberNames;
 	readonly #marker: AbstentionMarker;
 	readonly #logger: Logger;
 	#isMarked: boolean;
-	#member: ClusterMember | null = null;
 	#hasWarned = false;
 
-	constructor(self: Slot, { marker, logger }: { readonly marker: AbstentionMarker; readonly logger: Logger }) {
-		this.#self = self;
+	constructor(identity: MemberNames, { marker, logger }: { readonly marker: AbstentionMarker; readonly logger: Logger }) {
+		this.#identity = identity;
 		this.#marker = marker;
 		this.#logger = logger;
 		this.#isMarked = marker.isSet();
@@ -39,17 +37,23 @@ export class Abstention {
 
 	/** The store reports the members before the applied index, so this check comes before the core can end the abstention. */
 	membersChanged(members: readonly ClusterMember[]): void {
-		this.#member = members.find(({ slot }) => slot === this.#self) ?? null;
-		if (this.#isMarked && this.#member !== null && this.#member.name !== '') {
-			throw dataLostError(this.#member);
+		if (members.some(({ id, name }) => id === this.#identity.id && name !== '')) {
+			this.recognized();
+		}
+	}
+
+	/** Called when the store or a peer has this member's name. The peer's report ends the member without waiting for a leader. */
+	recognized(): void {
+		if (this.#isMarked) {
+			throw dataLostError(this.#identity);
 		}
 	}
 
 	received(core: RaftCore, { from, message }: Envelope): void {
-		if (core.hasAlwaysBeenAlone && this.#member !== null) {
+		if (core.hasAlwaysBeenAlone) {
 			// The first member of a cluster that has grown was started empty with its original options. The marker keeps it from serving after a restart.
 			this.#marker.set(true);
-			throw dataLostError(this.#member);
+			throw dataLostError(this.#identity);
 		}
 		const isRequest = message.kind === 'pre_vote_request' || message.kind === 'vote_request';
 		if (this.#isMarked && !this.#hasWarned && isRequest && !core.mayElect(message.lastIndex)) {

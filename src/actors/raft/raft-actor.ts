@@ -22,6 +22,7 @@ import type { FetchPurpose } from '../../raft/input.ts';
 import type { RaftRole } from '../../raft/output.ts';
 import { DEFAULT_PLACEMENT, type PlacementSettings } from '../../raft/placement/planner.ts';
 import type { Entry } from '../../raft/state.ts';
+import type { MemberNames } from '../../state/members/joining.ts';
 import { type Actor, type Outbox, postToAll } from '../actor.ts';
 import { Abstention, type AbstentionMarker } from './abstention.ts';
 import { bootState, toAppend, toColumns, toEntries, toFrame } from './columns.ts';
@@ -33,6 +34,7 @@ import { WriteStages } from './write-stages.ts';
 
 export interface RaftActorOptions {
 	readonly config: RaftConfig;
+	readonly identity: MemberNames;
 	/** Defaults to the default priority, without automatic placement. */
 	readonly placement?: PlacementSettings;
 	/** The initial membership command, used if the log and the store are empty. Null if this member does not bootstrap a cluster. */
@@ -99,7 +101,7 @@ export class RaftActor implements Actor<'raft'> {
 		const tickMilliseconds = MILLISECONDS_PER_SECOND * (options.tickSeconds ?? 1);
 		this.#tuning = new RaftTuning(options.config, tickMilliseconds, ports.logger);
 		const { self, boot } = options.config;
-		this.#abstention = new Abstention(self, ports);
+		this.#abstention = new Abstention(options.identity, ports);
 		const settings = options.placement ?? DEFAULT_PLACEMENT;
 		this.#placement = new RaftPlacement({ self, boot, settings, tickMilliseconds }, ports);
 		this.#storage = ports.storage === undefined ? null : new StallDetector(tickMilliseconds, ports.storage.probe);
@@ -366,6 +368,9 @@ export class RaftActor implements Actor<'raft'> {
 	}
 
 	#onLinkUp(core: RaftCore, message: LinkUp): void {
+		if (message.knowsName) {
+			this.#abstention.recognized();
+		}
 		core.step(message);
 		if (message.member === this.#leader) {
 			postToAll(this.#outbox, 'api', { kind: 'leader_reconnected' }, this.#options.apiWorkers);

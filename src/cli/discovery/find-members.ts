@@ -115,9 +115,10 @@ class Search {
 	}
 
 	#duplicate(): FatalError {
-		return this.#failure(
-			`a member with ID ${this.#options.own.id} and the same peer URLs has already registered. If that was this member, its data directory is lost: create a new token`,
-		);
+		const remedy =
+			"If that was this member, its data directory is lost: run 'quorate member replace NAME' on the host of another member, " +
+			'or create a new token if the cluster has never run';
+		return this.#failure(`a member with ID ${this.#options.own.id} and the same peer URLs has already registered. ${remedy}`);
 	}
 
 	#failure(problem: string): FatalError {

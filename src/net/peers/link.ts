@@ -41,6 +41,8 @@ export const STORAGE_PROBES_HEADER = 'x-quorate-storage-probes';
 export const WRITE_HISTORY_HEADER = 'x-quorate-write-history';
 /** A random ID of the process, which distinguishes a member from its clone. Releases that send it also support reverse connections. */
 export const PROCESS_HEADER = 'x-quorate-process';
+/** Set in an upgrade request or response if the sender's member list has a name for the other side (actors/raft/abstention.ts). */
+export const KNOWN_NAME_HEADER = 'x-quorate-known-name';
 /** The sender's --initial-advertise-peer-urls. They are only reported, and never dialed. */
 export const ADVERTISED_HEADER = 'x-quorate-advertised';
 
@@ -432,7 +434,11 @@ export class PeerLink {
 		socket.on('close', () => this.#lose(socket, 'connection lost'));
 		// Clients may have given up while the link was down. The `up` event makes this member resend the proposals that are still wanted.
 		this.#queue.expireAll();
-		this.#events.up({ takesPromises: headers[PROMISES_HEADER] !== undefined, takesWitnesses: headers[WITNESSES_HEADER] !== undefined });
+		this.#events.up({
+			knowsName: headers[KNOWN_NAME_HEADER] !== undefined,
+			takesPromises: headers[PROMISES_HEADER] !== undefined,
+			takesWitnesses: headers[WITNESSES_HEADER] !== undefined,
+		});
 		this.flush();
 	}
 

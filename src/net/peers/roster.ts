@@ -12,7 +12,7 @@ import { splitUrl } from '../../config/urls.ts';
 import type { PeerAddress } from '../../protocol/interfaces/peer-links.ts';
 import { isId } from '../../state/members/storage.ts';
 import type { ProcessId } from './admission.ts';
-import { processIdOf, REMOVED_REFUSAL } from './link.ts';
+import { KNOWN_NAME_HEADER, processIdOf, REMOVED_REFUSAL } from './link.ts';
 import { identityHeaders, isSlot, SLOT_HEADER } from './rpcs.ts';
 import { doubtOf, mismatchOf, restoredStateOf } from './strangers.ts';
 
@@ -95,9 +95,15 @@ export class PeerRoster {
 		const clusterId = must(this.#clusterId, 'the cluster ID, which dialing requires');
 		return {
 			...identityHeaders({ clusterId, selfId, to: member.id, slot: selfSlot, restoredState }),
+			...this.headersAbout(member.id),
 			'X-Server-Version': versionText,
 			[URLS_HEADER]: (this.#byId.get(selfId)?.urls ?? advertiseUrls).join(','),
 		};
+	}
+
+	/** The headers by which this member reports that the member with this ID has run before. */
+	headersAbout(id: string): Record<string, string> {
+		return (this.#byId.get(id)?.name ?? '') === '' ? {} : { [KNOWN_NAME_HEADER]: '1' };
 	}
 
 	/** The response headers that `member` must send. */

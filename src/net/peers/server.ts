@@ -105,7 +105,8 @@ function upgrade(ports: PeerServerPorts, request: IncomingMessage, socket: Duple
 		refuseUpgrade(ports, socket, 409, conflict);
 		return;
 	}
-	const lines = ['HTTP/1.1 101 Switching Protocols', 'Connection: Upgrade', `Upgrade: ${PEER_PROTOCOL}`, ...ownHeaderLines(ports)];
+	const aboutCaller = headerLines(ports.roster.headersAbout(String(request.headers['x-server-from'])));
+	const lines = ['HTTP/1.1 101 Switching Protocols', 'Connection: Upgrade', `Upgrade: ${PEER_PROTOCOL}`, ...ownHeaderLines(ports), ...aboutCaller];
 	socket.write(`${lines.join('\r\n')}\r\n\r\n`);
 	lowerMinimumRto(socket);
 	ports.stream(stream, head);
@@ -252,9 +253,12 @@ function respondText(response: ServerResponse, text: string): void {
 
 function ownHeaderLines(ports: PeerServerPorts): string[] {
 	const { clusterId, selfId } = ports.roster;
-	const described = Object.entries(ports.streamHeaders).map(([name, value]) => `${name}: ${value}`);
-	const lines = [...described, `X-Server-From: ${selfId}`, `X-Server-Version: ${ports.versionText}`];
+	const lines = [...headerLines(ports.streamHeaders), `X-Server-From: ${selfId}`, `X-Server-Version: ${ports.versionText}`];
 	return clusterId === null ? lines : [...lines, `X-Etcd-Cluster-ID: ${clusterId}`];
+}
+
+function headerLines(headers: Readonly<Record<string, string>>): string[] {
+	return Object.entries(headers).map(([name, value]) => `${name}: ${value}`);
 }
 
 function logRefusal(ports: PeerServerPorts, request: IncomingMessage, reason: string): void {

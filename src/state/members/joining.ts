@@ -17,6 +17,8 @@ export interface ReportedMember {
 	readonly learner?: boolean;
 }
 
+export type MemberNames = Pick<ReportedMember, 'id' | 'name'>;
+
 export interface ReportedCluster {
 	readonly clusterId: string;
 	readonly members: readonly ReportedMember[];
@@ -102,8 +104,8 @@ export function isConfirmedAsNew(memberId: string, responses: readonly PeerRespo
 	return informed.length > 0 && informed.every(({ report }) => isCovered(report));
 }
 
-export function dataLostError({ id, name }: { readonly id: string; readonly name: string }): FatalError {
-	const remedy = `if the data is lost, empty the directory, and run 'quorate member replace ${name || 'NAME'}' on the host of another member`;
+export function dataLostError({ id, name }: MemberNames): FatalError {
+	const remedy = `if the data is lost, empty the directory, and run 'quorate member replace ${name}' on the host of another member`;
 	return new FatalError('member_known', `member ${id} has already been bootstrapped, but its data is not in this data directory: ${remedy}`);
 }
 

@@ -9,7 +9,7 @@ import { type Release, releaseCommand } from '../../support/members/releases.ts'
 /** RELEASE selects an earlier build and its pages. */
 export const TESTED = (process.env['RELEASE'] ?? 'current') as Release;
 /** The newest comes first. */
-const RELEASES: readonly Release[] = ['current', '54ff9dc3', '052b9a85', '6b736ae3'];
+const RELEASES: readonly Release[] = ['current', '70a90c39', '54ff9dc3', '052b9a85', '6b736ae3'];
 assert.ok(RELEASES.slice(0, -1).includes(TESTED), `RELEASE is ${TESTED}, but must be one of ${RELEASES.slice(0, -1).join(', ')}`);
 export const PREVIOUS = RELEASES[RELEASES.indexOf(TESTED) + 1];
 export const SANDBOX = '/run/drill';

@@ -143,10 +143,10 @@ export const COMPATIBILITY: ProveGroup = {
 			environment: { RELEASE: '052b9a85', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
 			release: { minutes: 9.3, isOptional: true },
 		},
-		'mixed-54ff9dc3': {
-			shows: 'the same as mixed-2b6cf482, with release 0.8.0; each release opens a WAL of the other after a stop and after a kill',
+		'mixed-70a90c39': {
+			shows: 'the same as mixed-2b6cf482, with release 0.9.0; each release opens a WAL of the other after a stop and after a kill',
 			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts', 'test/proofs/downgraded-wal.test.ts'],
-			environment: { RELEASE: '54ff9dc3', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
+			environment: { RELEASE: '70a90c39', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
 			release: { minutes: 10 },
 		},
 		downgrade: {

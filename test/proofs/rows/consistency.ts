@@ -31,9 +31,9 @@ export const CONSISTENCY: ProveGroup = {
 			release: { minutes: 11, isOptional: true, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
 		},
 		'robustness-mixed': {
-			shows: 'the same as robustness, with members of release 0.8.0 in the cluster',
+			shows: 'the same as robustness, with members of release 0.9.0 in the cluster',
 			files: ['test/proofs/robustness/robustness.test.ts'],
-			environment: { RELEASE: '54ff9dc3' },
+			environment: { RELEASE: '70a90c39' },
 			inBothPlacements: true,
 			programs: [GO],
 			release: { minutes: 13.8, isOptional: true, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },

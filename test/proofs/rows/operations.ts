@@ -16,6 +16,12 @@ export const OPERATIONS: ProveGroup = {
 			inBothPlacements: true,
 			release: { minutes: 2.2, placement: 'own', environment: { PUTS: '1000' } },
 		},
+		'lost-disks': {
+			shows: 'a minority of three or five voters loses its disks: no order of booting loses a write, also over reverse connections or by discovery',
+			files: ['test/cluster/members/lost-disks.test.ts'],
+			inBothPlacements: true,
+			release: { minutes: 4, isOptional: true, placement: 'own' },
+		},
 		'member-replace': {
 			shows:
 				'three members are replaced under load with one command each, even when machines are slow, are killed or return too early: no acknowledged write is lost; also joining with tokens and certificates',

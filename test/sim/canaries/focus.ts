@@ -28,7 +28,7 @@ const LOST_DISKS = {
 	...CALM,
 	stormMicroseconds: 12 * SECOND,
 	electionTicks: 3,
-	faults: { ...NO_FAULTS, crash: 2 * SECOND, powerCut: 8 * SECOND, pause: 4 * SECOND, partition: SECOND },
+	faults: { ...NO_FAULTS, crash: 3 * SECOND, pause: 4 * SECOND, partition: 2 * SECOND, clog: 2 * SECOND },
 	losses: { mean: 2 * SECOND, wipe: 1, damageLog: 0, loseLog: 0, damageStore: 0 },
 	clones: { isEnabled: false },
 };

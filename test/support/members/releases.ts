@@ -12,9 +12,9 @@ import { run } from '../processes/run.ts';
 import type { Cluster, ClusterOptions } from './cluster.ts';
 import { type Command, type Member, quorateCommand } from './member.ts';
 
-export type Release = '9ac9c4e' | '97e76144' | 'c930bd53' | '2b6cf482' | '01220145' | '6b736ae3' | '052b9a85' | '54ff9dc3' | 'current';
+export type Release = '9ac9c4e' | '97e76144' | 'c930bd53' | '2b6cf482' | '01220145' | '6b736ae3' | '052b9a85' | '54ff9dc3' | '70a90c39' | 'current';
 
-export const LAST_RELEASE = '54ff9dc3' satisfies Release;
+export const LAST_RELEASE = '70a90c39' satisfies Release;
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const PACKAGES = realpathSync(join(ROOT, 'node_modules'));
@@ -33,6 +33,7 @@ const BUILD_STEPS = {
 	'6b736ae3': BUILD_WITH_ADDON,
 	'052b9a85': BUILD_WITH_ADDON,
 	'54ff9dc3': BUILD_WITH_ADDON,
+	'70a90c39': BUILD_WITH_ADDON,
 } as const;
 
 /** Returns the command that runs a member of the release. */

@@ -58,6 +58,7 @@ function membershipOf(slots: readonly number[], index: number): Membership {
 	return { index: index as Index, voters: slots as readonly Slot[], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 }
 
+const IDENTITY = { id: '1', name: 'm1' };
 const NOT_ABSTAINING = { isSet: () => false, set: () => {} };
 
 /** The actor and the messages that it has posted. The test stands in for all other actors. */
@@ -68,7 +69,7 @@ class Harness {
 
 	constructor(config = CONFIG) {
 		this.actor = new RaftActor(
-			{ config, bootstrap: BOOTSTRAP, apiWorkers: 2, watchWorkers: 1 },
+			{ config, identity: IDENTITY, bootstrap: BOOTSTRAP, apiWorkers: 2, watchWorkers: 1 },
 			{
 				outbox: { post: (to, message, workerId = 0) => this.#note(to, message, workerId) },
 				random: new SeededRandom(1),
@@ -442,7 +443,7 @@ test('raft actor: with automatic tuning, the silence of a leader is reported in 
 		marker: NOT_ABSTAINING,
 		logger: { log: () => {}, isEnabled: () => false },
 	};
-	const actor = new RaftActor({ config, bootstrap: null, apiWorkers: 1, watchWorkers: 1 }, ports);
+	const actor = new RaftActor({ config, identity: IDENTITY, bootstrap: null, apiWorkers: 1, watchWorkers: 1 }, ports);
 	actor.receive(LOG_OPENED);
 	actor.receive({ ...STORE_OPENED, membership: membershipOf([1, 2, 3], 0) });
 	for (let tick = 0; tick < 100; tick++) {

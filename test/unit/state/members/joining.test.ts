@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { agreedMatch, matchMember, type ReportedCluster, refuseIfFounded } from '../../../../src/state/members/joining.ts';
+import { agreedMatch, isConfirmedAsNew, matchMember, type ReportedCluster, refuseIfFounded } from '../../../../src/state/members/joining.ts';
 
 const URLS = { a: ['http://a:2380'], b: ['http://b:2380'], c: ['http://c:2380', 'http://c:2381'] };
 const LIST = [
@@ -88,4 +88,30 @@ test('members: joining: an IPv6 address matches in any spelling, and the exact s
 		return found.ok ? found.member.id : null;
 	};
 	assert.deepEqual(['http://[fd00:0::1]:2380', 'http://[FD00::01]:2380', 'http://[fd00::2]:2380'].map(idOf), ['1', '2', null]);
+});
+
+for (const [voters, responders, isConfirmed] of [
+	[2, 1, true],
+	[3, 1, false],
+	[3, 2, true],
+	[4, 1, false],
+	[4, 2, true],
+	[5, 2, false],
+	[5, 3, true],
+]) {
+	test(`members: joining: ${responders} of ${voters} voters ${isConfirmed ? 'confirm' : 'cannot confirm'} that a joining voter is new`, () => {
+		const members = Array.from({ length: voters }, (_, i) => ({ id: `${i}`, slot: i + 1, name: '', peerUrls: [`http://m${i}:2380`] }));
+		const responses = members.slice(1, 1 + responders).map(({ peerUrls: [url] }) => ({ url, report: { clusterId: 'c1', members } }));
+		assert.equal(isConfirmedAsNew('0', responses), isConfirmed);
+	});
+}
+
+test('members: joining: a voter whose list lacks the joining member confirms nothing', () => {
+	const informed = report({ c: '' });
+	const lagging = { ...informed, members: informed.members.slice(0, 2) };
+	const responses = [
+		{ url: URLS.a[0], report: informed },
+		{ url: URLS.b[0], report: lagging },
+	];
+	assert.equal(isConfirmedAsNew('3', responses), false);
 });
