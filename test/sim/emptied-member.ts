@@ -19,8 +19,9 @@ export class EmptiedMember extends Member {
 		this.isAbstaining = true;
 	}
 
+	/** A planted bug that ignores the marker clears it while the process opens. The checkers must catch that one by the writes that it loses. */
 	override saveAbstention(isAbstaining: boolean): void {
-		if (!isAbstaining) {
+		if (!isAbstaining && this.isUp) {
 			throw new Violation('a wiped member is refused', `member ${this.slot} takes part in elections again under its old ID ${this.id}`);
 		}
 	}

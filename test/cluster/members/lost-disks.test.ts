@@ -1,6 +1,6 @@
 /**
  * A minority of the voters loses its disks in a power cut, while another minority lacks the last write. Whichever member boots first, the write must
- * survive. The full form tries every order of three and of five voters.
+ * survive. The full form tries every order, also with five voters.
  */
 // Tier: extended
 // Placement: own
@@ -106,7 +106,7 @@ function ordersOf(groups) {
 	});
 }
 
-for (const count of [3, 5]) {
+for (const count of isFullForm ? [3, 5] : [3]) {
 	test(`cluster: lost disks: of ${count} voters, an emptied minority cannot erase an acknowledged write, and names the remedy`, () =>
 		withFounders(count, async (cluster) => {
 			const roles = await writeAndCutPower(cluster);

@@ -7,7 +7,7 @@ export const PLANTED_LOSSES: readonly PlantedBug[] = [
 		about: 'an empty member votes at once if no peer that remembers it responds at its start, as in etcd',
 		file: 'src/actors/raft/abstention.ts',
 		find: 'this.#isMarked = marker.isSet();',
-		replace: 'this.#isMarked = false;',
+		replace: 'this.#isMarked = false; marker.set(false);',
 		seedsMax: 100,
 		focus: 'lostDisks',
 	},
