@@ -123,7 +123,7 @@ export class SegmentRing {
 		this.#fillBytesDue += (hasSpare ? FILL_PER_APPENDED_WITH_SPARE : FILL_PER_APPENDED) * appendedBytes;
 		if (!hasSpare || appendedBytes === 0 || this.#fillBytesDue >= FILL_BYTES_MIN) {
 			this.#begin(0);
-			this.#fill(Math.min(Math.max(FILL_BYTES_MIN, this.#fillBytesDue), FILL_BYTES_MAX), false);
+			this.#fill(Math.min(Math.max(FILL_BYTES_MIN, this.#fillBytesDue), FILL_BYTES_MAX));
 			this.#fillBytesDue = 0;
 		}
 	}
@@ -131,10 +131,8 @@ export class SegmentRing {
 	/** Prepares a segment of at least `bytes` synchronously, because the next record is waiting for it. */
 	prepareNow(bytes: number): void {
 		this.#begin(bytes);
-		const before = this.#spares.length;
-		while (this.#spares.length === before) {
-			this.#fill(FILL_BYTES_MAX, true);
-		}
+		this.#spares.push(fillAtOnce(this.#files));
+		this.#isPreparing = false;
 	}
 
 	/** Counts full-size spares only. If the small first segment counted, segments would be reused sooner, and the log archiver could miss entries. */
@@ -170,9 +168,9 @@ export class SegmentRing {
 		}
 	}
 
-	#fill(bytes: number, isAwaited: boolean): void {
+	#fill(bytes: number): void {
 		assert(this.#isPreparing, 'no segment is being prepared');
-		const complete = this.#files.fill(bytes, isAwaited);
+		const complete = this.#files.fill(bytes, false);
 		if (complete !== null) {
 			this.#isPreparing = false;
 			this.#spares.push(complete);
@@ -183,12 +181,12 @@ export class SegmentRing {
 /** Creates the first segment of a new WAL. */
 export function prepareFirst(files: SegmentFiles, bytes: number): Segment {
 	files.prepare(segmentBytesFor(0, bytes));
-	for (;;) {
-		const complete = files.fill(FILL_BYTES_MAX, true);
-		if (complete !== null) {
-			return complete;
-		}
-	}
+	return fillAtOnce(files);
+}
+
+/** The caller is blocked, so slices would only add fsyncs. On slow disks, those would stall all members at about the same log position. */
+function fillAtOnce(files: SegmentFiles): Segment {
+	return must(files.fill(Number.POSITIVE_INFINITY, true), 'a segment that was filled at once');
 }
 
 /** A record that exceeds the usual segment size gets a larger segment. */

@@ -16,7 +16,7 @@ import { type LogPosition, LogState } from '../log-state.ts';
 import type { LogBatch, LogColumns, LogContents, LogStore } from '../log-store.ts';
 import { WalEntries } from './entries.ts';
 import { markAfter, type WalMark } from './mark.ts';
-import { Migration, partOf, type SegmentEnd, segmentEnd } from './migration.ts';
+import { Migration, partOf, type SegmentEnd, type SliceLimits, segmentEnd } from './migration.ts';
 import { PendingFsync } from './pending-fsync.ts';
 import { RECORD_HEADER_BYTES, RECORD_KIND, type RecordHeader, type RecordKind, spanOf } from './record.ts';
 import { RecordWriter } from './record-writer.ts';
@@ -48,8 +48,8 @@ const MIGRATED_PER_APPENDED = 2;
 const SLICE_ENTRIES_MAX = 4_000;
 const SLICE_BYTES_MIN = 2 ** 19;
 const SLICE_BYTES_MAX = 2 ** 23;
-/** Entries migrated per slice while a write is blocked for lack of space. */
-const MIGRATED_WHEN_BLOCKED = 4_096;
+/** A write that is blocked for lack of space waits for the fsyncs of every slice, so only memory limits the size of those slices. */
+const BLOCKED_SLICE: SliceLimits = { entries: 2 ** 16, bytes: 2 ** 24 };
 
 export class WalLogStore implements LogStore {
 	readonly #options: WalOptions;
@@ -263,7 +263,7 @@ export class WalLogStore implements LogStore {
 			if (ring.mayGrow) {
 				ring.prepareNow(bytes);
 			} else {
-				this.#migrateSlice(MIGRATED_WHEN_BLOCKED);
+				this.#migrateSlice(BLOCKED_SLICE);
 			}
 		}
 		if (ring.active.id !== id && end > 0) {
@@ -301,7 +301,8 @@ export class WalLogStore implements LogStore {
 	/** Runs one maintenance slice. Migration has priority, because it frees segments. */
 	#slice(recordsMax: number): void {
 		if (this.#mustMigrate) {
-			this.#migrateSlice(recordsMax);
+			const bytes = Math.min(Math.max(SLICE_BYTES_MIN, MIGRATED_PER_APPENDED * this.#appended.bytes), SLICE_BYTES_MAX);
+			this.#migrateSlice({ entries: recordsMax, bytes });
 		} else if (this.#ring.wantsSpare) {
 			this.#ring.prepareSlice(this.#appended.bytes);
 		} else if (this.#engineHasStale) {
@@ -310,12 +311,11 @@ export class WalLogStore implements LogStore {
 		this.#appended = { entries: 0, bytes: 0 };
 	}
 
-	#migrateSlice(entriesMax: number): void {
+	#migrateSlice(limits: SliceLimits): void {
 		const segment = must(this.#ring.oldestFull, 'a full segment to migrate');
 		const end = this.#endOf(segment.id);
-		const bytesMax = Math.min(Math.max(SLICE_BYTES_MIN, MIGRATED_PER_APPENDED * this.#appended.bytes), SLICE_BYTES_MAX);
 		const isSkipped = end !== null && this.#migration.skipSegment(end);
-		if (isSkipped || this.#migration.slice(segment, { entries: entriesMax, bytes: bytesMax }, this.#compactedTo)) {
+		if (isSkipped || this.#migration.slice(segment, limits, this.#compactedTo)) {
 			this.#ring.release();
 			this.#entries.dropSegment(segment.id);
 			this.#ends.delete(segment.id);

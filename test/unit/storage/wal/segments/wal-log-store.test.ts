@@ -261,3 +261,25 @@ test('WAL: store: a compacted segment is not reread even if it ended with four u
 	migrateAll(log);
 	assert.equal(new EngineLogStore(medium.engine.fork(), crc32).contents().last, 7);
 });
+
+/** Appends values of 256 KiB to segments of 8 MiB, with no maintenance in between. Returns the most fsyncs that one append waited for. */
+function mostFsyncsOfAppend(values: number): number {
+	const medium = new WalMedium({ segmentBytes: 8 * 2 ** 20 });
+	const log = medium.open();
+	const fsyncs = new Array<number>(values).fill(0);
+	for (let i = 0; i < values; i++) {
+		// Each fill ends with an fsync, and so does each transaction of the engine.
+		medium.before = () => fsyncs[i]++;
+		medium.disk.before = (change) => change !== 'write' && fsyncs[i]++;
+		appendMany(log, 1, 2 ** 18);
+	}
+	return Math.max(...fsyncs);
+}
+
+test('WAL: store: an append that waits for a new segment waits for one more fsync', () => {
+	assert.equal(mostFsyncsOfAppend(1), 2);
+});
+
+test('WAL: store: an append that waits for the migration of a segment waits for one more transaction', () => {
+	assert.equal(mostFsyncsOfAppend(128), 2);
+});
