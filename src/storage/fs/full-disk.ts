@@ -2,7 +2,7 @@
  * Detects a full disk and computes the headroom (free space minus a safety margin), so that requests can be rejected before writes fail. LMDB reports
  * a short write as EIO, so only the free space can distinguish a full disk from a failed one (lmdb/engine.ts).
  */
-import { rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { SHORT_BELOW_BYTES } from '../../base/disk-thresholds.ts';
@@ -24,6 +24,8 @@ const AFTER_DELETION_BYTES = MARGIN_BYTES / 2;
 const EXT4 = 0xef53;
 const EXT4_HELD_FRACTION = 1 / 50;
 const EXT4_HELD_BLOCKS_MAX = 4_096;
+/** The uid_map of the initial user namespace (user_namespaces(7)). A map of only 0 to 0 may refer to a parent that is a user namespace too. */
+const HOST_UID_MAP = /^\s*0\s+0\s+4294967295\s*$/;
 
 /** statfs types of btrfs, ZFS, bcachefs and NILFS, where an overwrite allocates new blocks and a snapshot retains the old ones. */
 const COPY_ON_WRITE: ReadonlySet<number> = new Set([0x9123683e, 0x2fc12fc1, 0xca451a4e, 0x3434]);
@@ -154,7 +156,12 @@ export function storeHeadroomBytesAt(path: string, sizes: StoreFileSizes): numbe
 }
 
 export function usableBytesAt(path: string, sizes: StoreFileSizes): number | null {
-	return measureAt(path, (space) => usableBytesOf(space, sizes, process.geteuid?.() === 0));
+	return measureAt(path, (space) => usableBytesOf(space, sizes, isHostRoot()));
+}
+
+/** ext4 grants its reserved blocks by the host's user ID. Root of a user namespace, as in a rootless container, cannot use them. */
+function isHostRoot(): boolean {
+	return process.geteuid?.() === 0 && HOST_UID_MAP.test(orNull(() => readFileSync('/proc/self/uid_map', 'latin1')) ?? '');
 }
 
 export function copyBytesMaxAt(path: string, sizes: StoreFileSizes): number | null {

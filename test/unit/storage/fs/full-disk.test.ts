@@ -13,6 +13,7 @@ import {
 	isDiskFullCode,
 	isOutOfQuota,
 	storeHeadroomBytesOf,
+	usableBytesAt,
 	usableBytesOf,
 } from '../../../../src/storage/fs/full-disk.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
@@ -130,4 +131,19 @@ test('disk full: deletions are not limited on a disk with headroom, or on one th
 test('disk full: a defragmentation may use half of the free space, unless that would make the member short of space', () => {
 	const limits = [copyBytesMaxOf(spaceOf(20), sizesOf(0)), copyBytesMaxOf(spaceOf(300), sizesOf(500)), copyBytesMaxOf(spaceOf(300), sizesOf(0))];
 	assert.deepEqual(limits, [10 * MIB, 150 * MIB, 44 * MIB]);
+});
+
+test('disk full: root of a user namespace cannot use the reserved blocks of ext4', (t) => {
+	const usableWith = (uidMap: string): number | null => {
+		t.mock.method(process as { geteuid: () => number }, 'geteuid', () => 0);
+		t.mock.method(fs, 'statfsSync', () => ({ ...spaceOf(10), bfree: (10 + 16 + 50) * 256 }));
+		t.mock.method(fs, 'readFileSync', () => uidMap);
+		syncBuiltinESMExports();
+		const bytes = usableBytesAt('.', sizesOf(0));
+		t.mock.restoreAll();
+		syncBuiltinESMExports();
+		return bytes;
+	};
+	const maps = ['         0          0 4294967295\n', '         0       1000          1\n         1     100000      65536\n', '0 0 1\n'];
+	assert.deepEqual(maps.map(usableWith), [60 * MIB, 10 * MIB, 10 * MIB]);
 });
