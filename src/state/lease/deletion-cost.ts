@@ -92,7 +92,7 @@ export class DeletionCost {
 		const prefix = key.subarray(0, ENGINE_KEY_BYTES_MAX);
 		const before = equalBytes(prefix, this.#bucket.prefix) ? this.#bucket.bytes : 0;
 		this.#bucket = { prefix: copyBytes(prefix), bytes: before + BUCKET_ENTRY_BYTES + key.length - prefix.length };
-		return wholePages(this.#bucket.bytes) - wholePages(before);
+		return overflowBytes(this.#bucket.bytes) - overflowBytes(before);
 	}
 }
 
@@ -155,6 +155,11 @@ function tombstoneBytes(keyBytes: number): number {
 		return wholePages(bytes);
 	}
 	return PAGE_BYTES / Math.floor(PAGE_BODY_BYTES / (bytes + (bytes % 2)));
+}
+
+/** A small bucket is stored in its leaf page. */
+function overflowBytes(bucketBytes: number): number {
+	return ENGINE_KEY_BYTES_MAX + bucketBytes > NODE_BYTES_MAX ? wholePages(bucketBytes) : 0;
 }
 
 function wholePages(bytes: number): number {

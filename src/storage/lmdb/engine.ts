@@ -256,6 +256,11 @@ export class LmdbReader implements EngineReader {
 		return pagesOf(must(this.trees[tree], 'the requested tree in this engine').getStats() as PageCounts) * PAGE_BYTES;
 	}
 
+	/** The part of treeBytes that holds the values that are too large for a leaf page. */
+	overflowBytes(tree: Tree): number {
+		return (must(this.trees[tree], 'the requested tree in this engine').getStats() as PageCounts).overflowPages * PAGE_BYTES;
+	}
+
 	/** Releases any remaining pins and closes the environment. The close is effectively synchronous, because no asynchronous operations are used. */
 	close(): void {
 		if (this.state === 'closed') {

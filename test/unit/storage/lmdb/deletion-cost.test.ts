@@ -28,13 +28,15 @@ interface Shape {
 	readonly leaseStride?: number;
 	/** The bytes that all keys have in common. */
 	readonly sharedBytes?: number;
+	/** If set, only groups of this many keys have those bytes in common. */
+	readonly groupKeys?: number;
 	readonly revokes?: boolean;
 }
 
 const ALL = { kind: 'delete_range', key: Buffer.from([0]), rangeEnd: Buffer.from([0]), prevKv: false } as const;
 const REVOKE = { kind: 'lease_revoke', id: 1n } as const;
 
-function measure({ keys, keyBytes, isScattered = false, leases = 0, leaseStride = 1, sharedBytes = 0, revokes = false }: Shape) {
+function measure({ keys, keyBytes, isScattered = false, leases = 0, leaseStride = 1, sharedBytes = 0, groupKeys = keys, revokes = false }: Shape) {
 	const path = makeTempDirectory('deletion-cost');
 	const engine = openLmdbEngine({ path, trees: STORE_TREE_NAMES, mapBytes: 2 ** 30, mode: 'checkpointed', pinAtOpening: true });
 	const descriptor = openSync(join(path, 'data.mdb'), 'r');
@@ -46,7 +48,8 @@ function measure({ keys, keyBytes, isScattered = false, leases = 0, leaseStride 
 		const mutation = new Mutation({ ...shared, view });
 		for (let i = 0; i < keys; i++) {
 			const position = isScattered ? (i * 7_919) % keys : i;
-			const key = Buffer.from(('.'.repeat(sharedBytes) + String(position).padStart(8, '0')).padEnd(keyBytes, '.'));
+			const prefix = sharedBytes === 0 ? '' : String(Math.floor(position / groupKeys)).padEnd(sharedBytes, '.');
+			const key = Buffer.from((prefix + String(position).padStart(8, '0')).padEnd(keyBytes, '.'));
 			const lease = leases === 0 ? 0n : BigInt(1 + ((position * leaseStride) % leases));
 			mutation.put({ kind: 'put', key, value: EMPTY_BYTES, lease, prevKv: false, ignoreValue: false, ignoreLease: false });
 		}
@@ -73,6 +76,10 @@ const SHAPES: Readonly<Record<string, Shape>> = {
 	'keys of 1,500 bytes': { keys: 1_000, keyBytes: 1_500 },
 	'scattered keys of 1,500 bytes': { keys: 1_000, keyBytes: 1_500, isScattered: true },
 	'keys of 3,000 bytes': { keys: 500, keyBytes: 3_000 },
+	'keys that share 2,400 bytes': { keys: 300, keyBytes: 2_500, sharedBytes: 2_400 },
+	'groups of keys that share 2,004 bytes': { keys: 1_280, keyBytes: 2_012, sharedBytes: 2_004, groupKeys: 128, leases: 1, revokes: true },
+	'groups of keys whose tombstones take two pages': { keys: 300, keyBytes: 4_100, sharedBytes: 2_000, groupKeys: 10 },
+	'pairs of keys that share 1,890 bytes': { keys: 600, keyBytes: 1_902, sharedBytes: 1_890, groupKeys: 2, isScattered: true },
 	'keys with a lease each': { keys: 10_000, keyBytes: 55, leases: 10_000, isScattered: true },
 	'keys whose leases are in another order': { keys: 10_000, keyBytes: 55, leases: 10_000, leaseStride: 6_007, isScattered: true },
 	'the keys of the only lease': { keys: 10_000, keyBytes: 55, leases: 1, revokes: true },
@@ -86,9 +93,9 @@ for (const [name, shape] of Object.entries(SHAPES)) {
 	});
 }
 
-test('deletion cost: long keys that share a record of `latest`: the computed cost is within 5% of the real one', () => {
-	const { computed } = measure({ keys: 300, keyBytes: 2_500, sharedBytes: 2_400 });
-	assert.ok(Math.abs(computed - 1) <= 0.05, `computed ${computed.toFixed(3)} times the real cost`);
+test('deletion cost: long keys without a common prefix get no more than twice the space that they need', () => {
+	const { kept } = measure({ keys: 500, keyBytes: 3_000 });
+	assert.ok(kept <= 2, `kept ${kept.toFixed(3)} times the real cost`);
 });
 
 test('deletion cost: a v2 directory needs almost no space', () => {
