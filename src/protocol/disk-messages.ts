@@ -1,10 +1,12 @@
 /** Messages between a member's actors about low disk space and storage stalls. */
 
+import type { RequestId } from '../base/brand.ts';
+
 /** The disk status that a member reports to its peers, as JSON. */
 export interface DiskState {
 	/** Free bytes available to the store, minus a safety margin. Negative if less than the margin is free, and null if unknown. */
 	readonly roomBytes: number | null;
-	/** The space that one deletion can use, including the margin. Null unless the member is short of space, or if unknown, as with release 0.8.0. */
+	/** The space that one deletion can use, including the margin. Null if the disk has space for any deletion, or if unknown (release 0.8.0). */
 	readonly usableBytes: number | null;
 	/** True if storage has stalled for so long that this member should not become the leader. */
 	readonly isSlow: boolean;
@@ -32,4 +34,18 @@ export interface DiskChanged extends DiskState {
 export interface QuorumFreeSpace {
 	readonly kind: 'quorum_free_space';
 	readonly roomBytes: number | null;
+}
+
+/** The space that a deletion needs on every voter. The leader records it, so that concurrent deletions do not count on the same space. */
+export interface SpaceReservation {
+	/** Unique among the reservations of one member. */
+	readonly id: string;
+	/** 0 releases the reservation. */
+	readonly bytes: number;
+}
+
+/** From an API worker of the leader to its peer actor, which responds with a `query_result`. */
+export interface ReserveSpace extends SpaceReservation {
+	readonly kind: 'reserve_space';
+	readonly requestId: RequestId;
 }

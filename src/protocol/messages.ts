@@ -410,6 +410,8 @@ export interface QueryResults {
 	readonly rtt_history: readonly RttHistory[];
 	/** From the peer actor: the body of the response to a ReverseCall, or null if there is none. */
 	readonly reverse_call: string | null;
+	/** From the peer actor: the bytes that other deletions have reserved (disk-messages.ts). */
+	readonly reserve_space: number;
 	/** From API worker 0: this member's MemberState (protocol/interfaces/dashboard-state.ts) as JSON, or empty if unavailable. */
 	readonly state: string;
 	/** From API worker 0: the backup status as JSON, or empty if backups are not configured. `about` is the type of backup request. */

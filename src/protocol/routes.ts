@@ -3,7 +3,7 @@
 import type { Role } from '../config/settings/roles.ts';
 import type { ControlReply, NumberedRequest } from './control-messages.ts';
 import type { StoreMoved, StoreMoveSeen } from './defragment-messages.ts';
-import type { DiskChanged, QuorumFreeSpace, StorageStalled, StoreOverdue } from './disk-messages.ts';
+import type { DiskChanged, QuorumFreeSpace, ReserveSpace, StorageStalled, StoreOverdue } from './disk-messages.ts';
 import type { BackupState, SlowLists } from './interfaces/dashboard-state.ts';
 import type { LeaseRequestMessage, LeaseResponseMessage, QuorumContact } from './lease-messages.ts';
 import type * as m from './messages.ts';
@@ -35,6 +35,7 @@ export interface Routes {
 			| m.Query<'api', 'space' | 'defragment'>;
 		readonly peer:
 			| DiskChanged
+			| ReserveSpace
 			| WritesMeasured
 			| m.ReverseCall
 			| m.Query<'api', 'stats' | 'rtt_history'>
@@ -96,7 +97,7 @@ export interface Routes {
 			| m.TransferLeader
 			| m.Query<'peer', 'progress'>;
 		readonly store: LeaseRequestMessage | m.SnapshotArriving | m.Query<'peer', 'hash' | 'compaction_hash'> | m.QueryResult<'hashes'>;
-		readonly api: m.Query<'peer', 'state' | 'backups' | 'versions'> | m.QueryResult<'stats' | 'rtt_history' | 'reverse_call'>;
+		readonly api: m.Query<'peer', 'state' | 'backups' | 'versions'> | m.QueryResult<'stats' | 'rtt_history' | 'reverse_call' | 'reserve_space'>;
 	};
 	readonly watch: {
 		readonly api: w.WatchResponses | w.WatchStreamed | w.WatchPage;

@@ -61,6 +61,7 @@ export const WIRE = {
 	writes_measured: { tag: 206, fields: ['count', 'sumMilliseconds', 'maximumMilliseconds', 'failures'] },
 	quorum_free_space: { tag: 102, fields: ['roomBytes'] },
 	store_overdue: { tag: 103, fields: ['workerId', 'milliseconds'] },
+	reserve_space: { tag: 104, fields: ['requestId', 'id', 'bytes'] },
 	restore_failed: { tag: 34, fields: ['index', 'term'] },
 	changed: { tag: 40, fields: ['generation', 'revision', 'compactRevision', 'records'] },
 	subscribe: { tag: 112, fields: ['workerId'] },

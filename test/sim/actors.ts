@@ -72,7 +72,7 @@ export const OPEN: { readonly [R in Role]: Open } = {
 	log: openLog,
 	store: openStore,
 	watch: openWatch,
-	peer: ({ links, logger }, mailbox) => new PeerActor({ outbox: mailbox.outbox as Outbox<'peer'>, links, logger }),
+	peer: ({ links, logger }, mailbox) => new PeerActor({ outbox: mailbox.outbox as Outbox<'peer'>, links, logger, clock: () => 0 }),
 	raft: openRaft,
 	api: openApi,
 };

@@ -11,7 +11,7 @@ import type { EngineReader } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { counter, gauge, type Metric } from '../../base/metric.ts';
 import { COMMAND_KIND, type CommandKind, entryKindOf } from '../../protocol/command.ts';
-import type { DiskState } from '../../protocol/disk-messages.ts';
+import type { DiskState, SpaceReservation } from '../../protocol/disk-messages.ts';
 import type { AfterPromises, ApiWorker, LeaderView, MemberProgress, ReadDone } from '../../protocol/interfaces/api-worker.ts';
 import type { ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import type { PeerCall, PeerStats, QueryResults, RaftStatus, RoleChanged, RttHistory, Settled, SpaceStats } from '../../protocol/messages.ts';
@@ -269,6 +269,10 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 
 	callInReverse(call: PeerCall, done: (body: string | null) => void): void {
 		this.#statusQueries.callInReverse(call, done);
+	}
+
+	reserveSpace(reservation: SpaceReservation, done: (otherBytes: number | null) => void): void {
+		this.#statusQueries.reserveSpace(reservation, done);
 	}
 
 	fetchRttHistory(done: (history: readonly RttHistory[] | null) => void): void {

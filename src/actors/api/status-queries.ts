@@ -1,6 +1,7 @@
 /** Tracks an API worker's status queries (to the raft, peer and store actors) and leadership transfers. The request timeout applies to both. */
 import { NO_MEMBER, type RequestId, type Slot } from '../../base/brand.ts';
 import { CODES } from '../../base/error-codes.ts';
+import type { SpaceReservation } from '../../protocol/disk-messages.ts';
 import type { PeerCall, QueryResults } from '../../protocol/messages.ts';
 import type { TransferReason } from '../../raft/placement/report.ts';
 import type { Outbox } from '../actor.ts';
@@ -68,6 +69,12 @@ export class StatusQueries {
 	callInReverse(call: PeerCall, done: (body: string | null) => void): void {
 		const post = (requestId: RequestId): void => this.#outbox.post('peer', { kind: 'reverse_call', requestId, call });
 		this.#queries.send({ topic: 'reverse_call', pendingMax: REVERSE_CALLS_MAX, deadline: this.#admission.deadline }, post, done);
+	}
+
+	/** The peer actor responds at once, so only the requests that the worker has admitted limit these queries. */
+	reserveSpace({ id, bytes }: SpaceReservation, done: (otherBytes: number | null) => void): void {
+		const post = (requestId: RequestId): void => this.#outbox.post('peer', { kind: 'reserve_space', requestId, id, bytes });
+		this.#queries.send({ topic: 'reserve_space', deadline: this.#admission.deadline }, post, done);
 	}
 
 	/** Transfers leadership to `target`. Fails unless this member is the leader. If `target` is this member, it only renews the manual hold. */

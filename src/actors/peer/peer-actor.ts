@@ -6,7 +6,8 @@ import { assert, unreachable } from '../../base/assert.ts';
 import { type Index, NO_MEMBER, type RequestId, type Slot, type Term, toRequestId, workerIdOf } from '../../base/brand.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { FatalError } from '../../base/exit-codes.ts';
-import type { DiskState } from '../../protocol/disk-messages.ts';
+import type { DiskState, SpaceReservation } from '../../protocol/disk-messages.ts';
+import type { Clock } from '../../protocol/interfaces/clock.ts';
 import type { LeaseRequest, LeaseResponse } from '../../protocol/interfaces/leader-leases.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { IncomingSnapshot, PeerEvents, PeerLinks } from '../../protocol/interfaces/peer-links.ts';
@@ -18,6 +19,7 @@ import type { PeerFeatures } from '../../raft/input.ts';
 import type { MemberProgress } from '../../raft/member-progress.ts';
 import type { Actor, Outbox } from '../actor.ts';
 import { PendingQueries } from '../pending-queries.ts';
+import { SpaceReservations } from './space-reservations.ts';
 
 /** Per-topic limits on pending queries from peers. Hash queries have a lower limit, because hashing is slow. */
 const QUERIES_MAX = 64;
@@ -30,6 +32,7 @@ export interface PeerActorPorts {
 	readonly outbox: Outbox<'peer'>;
 	readonly links: PeerLinks;
 	readonly logger: Logger;
+	readonly clock: Clock;
 }
 
 export class PeerActor implements Actor<'peer'>, PeerEvents {
@@ -42,11 +45,13 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 	readonly #queries = new PendingQueries(() => toRequestId(0, ++this.#queryCount));
 	#queryCount = 0;
 	#disk: DiskState = { roomBytes: null, usableBytes: null, isSlow: false };
+	readonly #reservations: SpaceReservations;
 
 	constructor(ports: PeerActorPorts) {
 		this.#outbox = ports.outbox;
 		this.#links = ports.links;
 		this.#logger = ports.logger;
+		this.#reservations = new SpaceReservations(ports.clock);
 	}
 
 	start(): void {
@@ -99,6 +104,11 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 			case 'disk_changed':
 				this.#disk = { roomBytes: message.roomBytes, usableBytes: message.usableBytes, isSlow: message.isSlow };
 				return;
+			case 'reserve_space': {
+				const { requestId } = message;
+				this.#outbox.post('api', { kind: 'query_result', requestId, result: this.onReservation(NO_MEMBER, message) }, workerIdOf(requestId));
+				return;
+			}
 			case 'writes_measured':
 				this.#links.noteWrites(null, message);
 				return;
@@ -176,6 +186,11 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 
 	onDiskRequest(done: (disk: DiskState) => void): void {
 		done(this.#disk);
+	}
+
+	/** `from` is NO_MEMBER for this member's own API workers. */
+	onReservation(from: Slot, reservation: SpaceReservation): number {
+		return this.#reservations.set(from, reservation);
 	}
 
 	onRttHistoryRequest(done: (history: readonly RttHistory[]) => void): void {

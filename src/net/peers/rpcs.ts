@@ -7,7 +7,7 @@ import type { Index, Slot, Term } from '../../base/brand.ts';
 import { codeRow } from '../../base/error-codes.ts';
 import { isObject, parseObject } from '../../base/json.ts';
 import { LEASES_PER_REQUEST_MAX } from '../../base/limits.ts';
-import type { DiskState } from '../../protocol/disk-messages.ts';
+import type { DiskState, SpaceReservation } from '../../protocol/disk-messages.ts';
 import type { LeaseRequest, LeaseResponse } from '../../protocol/interfaces/leader-leases.ts';
 import type { PeerEvents } from '../../protocol/interfaces/peer-links.ts';
 import type { PeerHash, RttHistory, RttSeries } from '../../protocol/messages.ts';
@@ -170,18 +170,33 @@ export const RTT_HISTORY: PeerRpc<Empty, readonly RttHistory[]> = {
 		}),
 };
 
-/** Returns the state of the member's disk. Releases before 0.2.0 respond with 404. */
-export const DISK: PeerRpc<Empty, DiskState> = {
-	...NO_INPUT,
+const RESERVATION_ID = /^[\d/]{1,40}$/;
+
+/**
+ * Returns the state of the member's disk. Releases before 0.2.0 respond with 404. A request to the leader may carry a reservation, and the response
+ * then has the bytes of all other reservations. Release 0.9.0 ignores the reservation, so its response counts as having no others.
+ */
+export const DISK: PeerRpc<Partial<SpaceReservation>, DiskState & { readonly reservedBytes: number }> = {
 	method: 'POST',
 	path: '/raft/disk',
 	subject: 'disk state',
 	keepsConnection: true,
-	handle: (events, _input, respond) => events.onDiskRequest(respond),
+	write: ({ id, bytes }) => ({ body: JSON.stringify({ id, bytes }) }),
+	read: (body) => {
+		const { id, bytes } = parseObject(body) ?? {};
+		if (id === undefined) {
+			return {};
+		}
+		return typeof id === 'string' && RESERVATION_ID.test(id) && isCount(bytes, 0) ? { id, bytes } : null;
+	},
+	handle: (events, { id, bytes = 0 }, respond, from) => {
+		const reservedBytes = id === undefined ? 0 : events.onReservation(from, { id, bytes });
+		events.onDiskRequest((disk) => respond({ ...disk, reservedBytes }));
+	},
 	check: (text) => {
-		const { roomBytes, usableBytes, isSlow } = parseObject(text) ?? {};
-		const isValid = (roomBytes === null || typeof roomBytes === 'number') && typeof isSlow === 'boolean';
-		return isValid ? { roomBytes, usableBytes: typeof usableBytes === 'number' ? usableBytes : null, isSlow } : null;
+		const { roomBytes, usableBytes, isSlow, reservedBytes = 0 } = parseObject(text) ?? {};
+		const isValid = (roomBytes === null || typeof roomBytes === 'number') && typeof isSlow === 'boolean' && isCount(reservedBytes, 0);
+		return isValid ? { roomBytes, usableBytes: typeof usableBytes === 'number' ? usableBytes : null, isSlow, reservedBytes } : null;
 	},
 };
 

@@ -6,7 +6,7 @@
 import type { Index, Slot, Term } from '../../base/brand.ts';
 import type { PeerFeatures } from '../../raft/input.ts';
 import type { MemberProgress } from '../../raft/member-progress.ts';
-import type { DiskState } from '../disk-messages.ts';
+import type { DiskState, SpaceReservation } from '../disk-messages.ts';
 import type { Channel, ClusterMember, MemberHash, PeerCall, PeerHash, PeerStats, RttHistory, SnapshotReceived } from '../messages.ts';
 import type { WriteTotals } from '../write-history.ts';
 import type { LeaseRequest, LeaseResponse } from './leader-leases.ts';
@@ -51,6 +51,8 @@ export interface PeerEvents {
 	/** Queries API worker 0. The result is JSON, or empty if it is unavailable. For backups, `about` is the number of the command. */
 	onApiQuery(topic: 'state' | 'backups' | 'versions', about: number, done: (json: string) => void): void;
 	onDiskRequest(done: (disk: DiskState) => void): void;
+	/** Records, renews or releases a reservation. Returns the bytes of all other reservations. */
+	onReservation(from: Slot, reservation: SpaceReservation): number;
 	onRttHistoryRequest(done: (history: readonly RttHistory[]) => void): void;
 	/** A peer reports the totals of its recent client writes. */
 	onWritesReported(from: Slot, totals: WriteTotals): void;

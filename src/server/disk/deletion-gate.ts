@@ -3,11 +3,15 @@
  * member at every start.
  *
  * A member counts as short of space before it loses the space to delete all keys (storage/fs/full-disk.ts). The cost of a deletion is therefore
- * computed only while a voter is short, and a deletion is refused only if other files, or writes through other members, have taken that space.
+ * computed only while a voter is short, and a deletion is refused only if other files, a snapshot, or writes through other members have taken that space.
  * While no voter is known to be short, a deletion is proposed at once.
+ *
+ * Every voter applies every deletion, so a large one first reserves its space at the leader. Otherwise deletions through different members or API
+ * workers would count on the same space.
  */
 import type { EngineReader, ReadView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
+import type { SpaceReservation } from '../../protocol/disk-messages.ts';
 import type { ClientCall } from '../../protocol/interfaces/proposal-done.ts';
 import { type AuthContext, checkTxn } from '../../state/auth/check.ts';
 import { checkLeaseWrite } from '../../state/auth/check-lease.ts';
@@ -22,11 +26,13 @@ export interface DeletionGatePorts {
 	readonly findPages: FindPages;
 	/** An upper bound of the space that a deletion of all keys needs. */
 	readonly deletionBytesMax: () => number;
-	/** Measures this member's DiskState.usableBytes. Returns null at no cost unless the member is a voter that is short of space. */
+	/** Measures this member's DiskState.usableBytes. Returns null for a learner, and at no cost on an ample disk. */
 	readonly ownUsableBytes: () => number | null;
 	/** Waits until reads see all entries that this member has applied. */
 	readonly awaitApplied: (done: () => void) => void;
 	readonly voters: Pick<VoterDisks, 'last' | 'query'>;
+	/** Passes the bytes of the cluster's other reservations to `done`, or null if the leader has not responded. */
+	readonly reserve: (reservation: SpaceReservation, done: (otherBytes: number | null) => void) => void;
 	readonly later: (milliseconds: number, work: () => void) => void;
 }
 
@@ -88,8 +94,9 @@ export function isDeletionPermitted(context: AuthContext, deletion: Deletion): b
 export class DeletionGate {
 	readonly #selfName: string;
 	readonly #ports: DeletionGatePorts;
-	/** The cost of the admitted deletions that the reports may not reflect yet. Without it, each would count on the same space. */
-	#pendingBytes = 0;
+	/** Held until the reports reflect the deletion. */
+	readonly #reservations = new Set<SpaceReservation>();
+	#reservationCount = 0;
 	#polls = 0;
 
 	constructor(selfName: string, ports: DeletionGatePorts) {
@@ -97,9 +104,12 @@ export class DeletionGate {
 		this.#ports = ports;
 	}
 
-	/** Must be called every POLL_MILLISECONDS. It renews the reports of the other voters, unless the store is too small for any refusal. */
+	/** Must be called every POLL_MILLISECONDS. It renews the reservations, and the voters' reports unless the store is too small for a refusal. */
 	poll(): void {
-		const { voters, deletionBytesMax } = this.#ports;
+		const { voters, deletionBytesMax, reserve } = this.#ports;
+		for (const reservation of this.#reservations) {
+			reserve(reservation, NOTHING);
+		}
 		const isAnyShort = voters.last.some(({ disk }) => (disk?.usableBytes ?? null) !== null);
 		this.#polls += 1;
 		if (isAnyShort || (this.#polls % AMPLE_POLLS === 0 && deletionBytesMax() > SPARE_BYTES)) {
@@ -107,7 +117,7 @@ export class DeletionGate {
 		}
 	}
 
-	/** False for a request that can be proposed without a call of `admit`. It does not read the store unless this member is short of space. */
+	/** False for a request that can be proposed without a call of `admit`. It does not read the store while this member's disk is ample. */
 	mustCheck(deletion: Deletion): boolean {
 		return (deletion.kind === 'lease_revoke' || hasRangeDeletion(deletion)) && this.#findLimit() !== null;
 	}
@@ -136,25 +146,48 @@ export class DeletionGate {
 	}
 
 	/** The reports of the first round may predate a compaction, so only later ones justify a refusal. */
-	#decide(request: DeletionRequest, { cost, limit, round }: Check): void {
+	#decide(request: DeletionRequest, check: Check): void {
+		const { cost, limit, round } = check;
 		const bytesMax = bytesMaxOf(limit);
+		const ownBytes = [...this.#reservations].reduce((sum, { bytes }) => sum + bytes, 0);
 		if (cost.bytes <= SPARE_BYTES) {
 			request.propose(NOTHING);
-		} else if (this.#pendingBytes + cost.bytes <= bytesMax) {
-			const bytes = Math.ceil(cost.bytes);
-			this.#pendingBytes += bytes;
-			request.propose(() => this.#afterFreshReports(() => this.#release(bytes)));
+		} else if (ownBytes + cost.bytes <= bytesMax) {
+			this.#reserve(request, check);
 		} else if (cost.bytes > bytesMax && round > 1) {
-			request.refuse(adviceFor(cost, limit));
-		} else if (round < ROUNDS_MAX) {
+			request.refuse(adviceFor(request.deletion, check));
+		} else {
+			this.#retry(request, round);
+		}
+	}
+
+	#reserve(request: DeletionRequest, { cost, limit, round }: Check): void {
+		const { reserve, voters } = this.#ports;
+		const reservation = { id: String(++this.#reservationCount), bytes: Math.ceil(cost.bytes) };
+		const release = (): void => {
+			this.#reservations.delete(reservation);
+			reserve({ id: reservation.id, bytes: 0 }, NOTHING);
+		};
+		this.#reservations.add(reservation);
+		// The reports must be newer than the leader's response, or they could lack a deletion whose reservation has just been released.
+		reserve(reservation, (otherBytes) =>
+			voters.query(() => {
+				if (otherBytes !== null && otherBytes + cost.bytes <= bytesMaxOf(this.#findLimit() ?? limit)) {
+					request.propose(() => this.#afterFreshReports(release));
+				} else {
+					release();
+					this.#retry(request, round);
+				}
+			}),
+		);
+	}
+
+	#retry(request: DeletionRequest, round: number): void {
+		if (round < ROUNDS_MAX) {
 			this.#afterFreshReports(() => (request.call.isOver ? request.drop() : this.admit(request, round + 1)));
 		} else {
 			request.drop();
 		}
-	}
-
-	#release(bytes: number): void {
-		this.#pendingBytes -= bytes;
 	}
 
 	#afterFreshReports(done: () => void): void {
@@ -184,9 +217,10 @@ function bytesMaxOf({ usableBytes }: Limit): number {
 	return Math.max(SPARE_BYTES, usableBytes - SPARE_BYTES);
 }
 
-function adviceFor(cost: DeletionCost, limit: Limit): string {
+function adviceFor(deletion: Deletion, { cost, limit }: Check): string {
 	const keys = Number(Math.ceil((PART_SHARE * cost.keys * bytesMaxOf(limit)) / cost.bytes).toPrecision(1));
 	const problem = `member ${limit.member} can use only ${Math.floor(limit.usableBytes / MEBIBYTE)} MiB`;
 	const inParts = `delete at most ${keys} keys at a time, run a physical compaction after each part, and then defragment`;
-	return `${problem}; remove other files from its disk, or ${inParts}`;
+	const advice = `${problem}; remove other files from its disk, or ${inParts}`;
+	return deletion.kind === 'lease_revoke' ? `${advice}; keep the lease alive meanwhile, because its expiry would end that member` : advice;
 }

@@ -87,10 +87,10 @@ export class DiskGuard {
 	/** Reports the disk as slow after half of `handOverMilliseconds`, so that no follower looks healthier than the leader if all disks stall. */
 	#publish(): void {
 		const { worker } = this.#ports;
-		const { roomBytes, isShort, isStalled, waitedMilliseconds } = worker.disk;
+		const { roomBytes, isStalled, waitedMilliseconds } = worker.disk;
 		const before = this.#published;
 		// Querying an unresponsive disk could block this thread.
-		const usableBytes = !isShort ? null : waitedMilliseconds === 0 ? this.#ports.usableBytes() : before.usableBytes;
+		const usableBytes = waitedMilliseconds === 0 ? this.#ports.usableBytes() : before.usableBytes;
 		const isSlow = isStalled || waitedMilliseconds >= this.#options.handOverMilliseconds / 2;
 		if (roomBytes !== before.roomBytes || usableBytes !== before.usableBytes || isSlow !== before.isSlow) {
 			this.#published = { roomBytes, usableBytes, isSlow };

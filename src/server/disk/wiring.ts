@@ -1,7 +1,7 @@
 /** Runs the disk guard on an API worker, and opens the gates that decide on requests while a disk is nearly full. */
 
 import { DISK } from '../../net/peers/rpcs.ts';
-import type { DiskState } from '../../protocol/disk-messages.ts';
+import type { DiskState, SpaceReservation } from '../../protocol/disk-messages.ts';
 import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
 import { list } from '../../state/members/table.ts';
@@ -38,9 +38,10 @@ export function openDiskGates(context: ApiContext): DiskGates {
 		reader: () => worker.reader,
 		findPages: (tree, keys) => readers.findPages(tree, keys),
 		deletionBytesMax: () => readers.sizes().deletionBytesMax,
-		ownUsableBytes: () => (worker.disk.isShort && !worker.isLearner ? readers.usableBytes() : null),
+		ownUsableBytes: () => (worker.isLearner ? null : readers.usableBytes()),
 		awaitApplied: (done) => worker.awaitApplied(done, null),
 		voters,
+		reserve: ({ id, bytes }, done) => reserveAtLeader(context, { id: `${context.workerId}/${id}`, bytes }, done),
 		later,
 	});
 	return { deletions, forwarding: new WriteForwarding({ apiWorkers: config.apiLanes, isVoter: () => !worker.isLearner }, { voters, later }) };
@@ -50,6 +51,21 @@ export function openDiskGates(context: ApiContext): DiskGates {
 export function pollVoterDisks(context: ApiContext, { deletions }: DiskGates): void {
 	// Reading the store could block this thread while the disk is unresponsive.
 	repeat(context, () => context.worker.disk.waitedMilliseconds === 0 && deletions.poll(), POLL_MILLISECONDS);
+}
+
+function reserveAtLeader({ worker, peers, closed }: ApiContext, reservation: SpaceReservation, done: (otherBytes: number | null) => void): void {
+	const respond = (otherBytes: number | null): void => void (closed.aborted || done(otherBytes));
+	const { leader } = worker.leaderView;
+	if (leader === worker.selfSlot) {
+		worker.reserveSpace(reservation, respond);
+		return;
+	}
+	const member = worker.reader.read(list).find(({ slot }) => slot === leader);
+	if (member === undefined) {
+		respond(null);
+	} else {
+		void peers.call(member, DISK, reservation, GATE_QUERY_MILLISECONDS).then((disk) => respond(disk?.reservedBytes ?? null));
+	}
 }
 
 function diskStateFetcher({ peers, closed }: ApiContext, milliseconds?: number) {

@@ -18,6 +18,8 @@ const STAT_BLOCK_BYTES = 512;
 export class StoreHeadroom {
 	readonly #dataDirectory: string;
 	#last = { temporaryBytes: 0, freeBytes: 0, listedAt: 0 };
+	/** True if the last measurement found ample headroom, even with the temporary files counted as lost space. */
+	isAmple = true;
 
 	constructor(dataDirectory: string) {
 		this.#dataDirectory = dataDirectory;
@@ -27,7 +29,8 @@ export class StoreHeadroom {
 	measure(path: string, sizes: StoreFileSizes): number | null {
 		const directory = heldPath(this.#dataDirectory, 'store');
 		const headroomBytes = storeHeadroomBytesAt(directory, sizes);
-		if (headroomBytes === null || headroomBytes >= AMPLE_BYTES) {
+		this.isAmple = headroomBytes === null || headroomBytes >= AMPLE_BYTES;
+		if (this.isAmple) {
 			this.#last = { temporaryBytes: 0, freeBytes: 0, listedAt: 0 };
 			return headroomBytes;
 		}

@@ -43,9 +43,9 @@ export class LmdbReaders implements ReaderProvider {
 		return { ...sizes, freeBytes: withWalHeadroom(this.#headroom.measure(this.path, sizes), this.#walDirectory) };
 	}
 
-	/** See DiskState.usableBytes. */
+	/** See DiskState.usableBytes. Returns null at no cost if the last call of `sizes` found ample space. */
 	usableBytes(): number | null {
-		return usableBytesAt(this.#storeDirectory, storeSizesOf(must(this.#newest, 'an open generation')));
+		return this.#headroom.isAmple ? null : usableBytesAt(this.#storeDirectory, storeSizesOf(must(this.#newest, 'an open generation')));
 	}
 
 	/** Returns the pages on the paths to the sorted keys. The caller must be in a read transaction, which keeps the pages from being reused. */

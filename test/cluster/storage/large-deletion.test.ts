@@ -192,8 +192,35 @@ test('storage: large deletion: with one of three disks filled by other files, on
 		const deleteAll = { request_delete_range: ALL };
 		await refusalOf(call('KV/DeleteRange', ALL));
 		await refusalOf(call('KV/Txn', { failure: [deleteAll], compare: [{ key: 'none', version: 1 }] }));
-		await refusalOf(call('Lease/LeaseRevoke', { ID: String(LEASE_ID) }));
+		const revocation = call('Lease/LeaseRevoke', { ID: String(LEASE_ID) });
+		await refusalOf(revocation);
+		await assert.rejects(revocation, /keep the lease alive meanwhile/);
 		const third = { request_delete_range: { key: ALL.key, range_end: keyAt(Math.floor(keys / 3)) } };
 		await call('KV/Txn', { success: [third, third, third, third], failure: [deleteAll] });
 		assert.equal(await count(site), keys - Math.floor(keys / 3));
 	}));
+
+for (const volumes of isFullForm ? [[256, 256, 256], [256]] : [[256, 256, 256]]) {
+	test(`storage: large deletion: ${volumes.length} × 256 MiB filled by other files: concurrent deletions that fit only one at a time end no member`, () =>
+		withSite(volumes, async (site) => {
+			const { members } = site.cluster;
+			const partKeys = Math.floor((await fill(site, { keysMax: (27 * MIB) / (110 + 3 * KEY_BYTES) })) / 3);
+			// Each deletion has its own connection, which may reach any API worker.
+			const callers = [0, 1, 2].map((part) => new EtcdCaller(members[part % members.length].clientUrl, null));
+			try {
+				for (const caller of callers) {
+					await caller.call('Maintenance/Defragment', {}, DEADLINE_MS);
+				}
+				await leaveFree(site, [...volumes.keys()], 14 * MIB);
+				const rangeOf = (part: number) => ({ key: keyAt(part * partKeys), range_end: keyAt((part + 1) * partKeys) });
+				const results = await Promise.allSettled(callers.map((caller, part) => caller.call('KV/DeleteRange', rangeOf(part), DEADLINE_MS)));
+				const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason.message] : []));
+				assert.ok(errors.length < results.length && errors.every((message) => ADVICE.test(message)), errors.join('\n'));
+				await compact(site);
+			} finally {
+				for (const caller of callers) {
+					caller.close();
+				}
+			}
+		}));
+}

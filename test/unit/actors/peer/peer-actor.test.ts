@@ -48,7 +48,7 @@ function openActor() {
 		rttHistory: () => [],
 		discardSnapshot: (path) => calls.push(['discard', path]),
 	};
-	const actor = new PeerActor({ outbox: { post: (to, message) => posted.push([to, message]) }, links, logger: SILENT });
+	const actor = new PeerActor({ outbox: { post: (to, message) => posted.push([to, message]) }, links, logger: SILENT, clock: () => 0 });
 	actor.start();
 	return { actor, posted, calls, streams, prefixes, hashRequests };
 }

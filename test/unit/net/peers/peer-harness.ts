@@ -134,6 +134,7 @@ export class TestCluster {
 			snapshotArriving: () => {},
 			snapshotReceived: (arrival) => member.snapshots.add(arrival),
 			onDiskRequest: (done) => done({ roomBytes: -1, usableBytes: null, isSlow: false }),
+			onReservation: (_from, { bytes }) => 2 * bytes,
 			onApiQuery: (topic, _about, done) => done(topic === 'versions' ? '{"version":7,"stored":null}' : '{}'),
 			onRttHistoryRequest: (done) => done(network.links.rttHistory()),
 			onTransferRequest: (from) => member.transfers.add(from),

@@ -6,7 +6,7 @@ import { afterEach, test } from 'node:test';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { LEASES_PER_REQUEST_MAX } from '../../../../src/base/limits.ts';
 import { ConnectionPool } from '../../../../src/net/peers/http-client.ts';
-import { callPeer, HASH, identityHeaders as introduction, LEASES, type PeerRpc, PROGRESS } from '../../../../src/net/peers/rpcs.ts';
+import { callPeer, DISK, HASH, identityHeaders as introduction, LEASES, type PeerRpc, PROGRESS } from '../../../../src/net/peers/rpcs.ts';
 import type { MemberHash } from '../../../../src/protocol/messages.ts';
 import { CLUSTER_ID, introduce, TestCluster, UNREACHABLE_URL } from './peer-harness.ts';
 
@@ -158,3 +158,18 @@ for (const [what, body, expected] of [
 		assert.deepEqual(await callAt([await serve(body)], HASH, 7), expected);
 	});
 }
+
+test('peer RPCs: disk: a reservation reaches the member, and the bytes of the other reservations return', async () => {
+	const [one] = [await cluster.open(1), await cluster.open(2)];
+	introduce(...cluster.members);
+	const responses = [await callAt([one.url], DISK, { id: '0/1', bytes: 21 }), await callAt([one.url], DISK, {})];
+	assert.deepEqual(
+		responses.map((response) => response?.reservedBytes),
+		[42, 0],
+	);
+});
+
+test('peer RPCs: disk: release 0.9.0 sends no body, and reports no reservations', () => {
+	const response = DISK.check('{"roomBytes":-1,"usableBytes":5,"isSlow":false}', {});
+	assert.deepEqual([DISK.read('', {}), response?.reservedBytes], [{}, 0]);
+});

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { RESERVATION_SECONDS, SpaceReservations } from '../../../../src/actors/peer/space-reservations.ts';
+import { toSlot } from '../../../../src/base/brand.ts';
 import { EMPTY_BYTES } from '../../../../src/base/bytes.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { AMPLE_POLLS, DeletionGate } from '../../../../src/server/disk/deletion-gate.ts';
@@ -26,8 +28,14 @@ const rangeOf = (key: string, end: string) => ({ kind: 'delete_range', key: Buff
 const LARGE = rangeOf('k', 'l');
 const SMALL = rangeOf('k10', 'k11');
 
+function newLeader() {
+	const leader = { seconds: 0, isReachable: true, members: 0 };
+	return Object.assign(leader, { reservations: new SpaceReservations(() => leader.seconds) });
+}
+
 /** The other voter has reported `usableBytes`, which is null for an ample disk. */
-function setUp(usableBytes: number | null, deletionBytesMax = 100 * MIB) {
+function setUp(usableBytes: number | null, deletionBytesMax = 100 * MIB, leader = newLeader()) {
+	const slot = toSlot(++leader.members);
 	const other = { usableBytes, queries: 0 };
 	const responses: (() => void)[] = [];
 	const steps: (() => void)[] = [];
@@ -47,6 +55,7 @@ function setUp(usableBytes: number | null, deletionBytesMax = 100 * MIB) {
 		ownUsableBytes: () => null,
 		awaitApplied: (done) => done(),
 		voters,
+		reserve: (reservation, done) => responses.push(() => done(leader.isReachable ? leader.reservations.set(slot, reservation) : null)),
 		later: (milliseconds, work) => (milliseconds === 0 ? steps : timers).push(work),
 	});
 	const runAll = (queue: (() => void)[]): void => {
@@ -58,6 +67,7 @@ function setUp(usableBytes: number | null, deletionBytesMax = 100 * MIB) {
 		runAll(timers.splice(0));
 		runAll(responses);
 		runAll(steps);
+		runAll(responses);
 	};
 	const submit = (deletion: typeof LARGE) => {
 		const call = { isOver: false, outcome: 'waiting', settle: (): void => {} };
@@ -70,6 +80,7 @@ function setUp(usableBytes: number | null, deletionBytesMax = 100 * MIB) {
 			drop: () => Object.assign(call, { outcome: 'dropped' }),
 		});
 		runAll(steps);
+		runAll(responses);
 		return call;
 	};
 	for (let i = 0; i < AMPLE_POLLS; i++) {
@@ -77,6 +88,13 @@ function setUp(usableBytes: number | null, deletionBytesMax = 100 * MIB) {
 	}
 	nextRound();
 	return { gate, other, submit, nextRound };
+}
+
+/** Two members of one cluster. The first has proposed a large deletion. */
+function setUpPair(usableBytes: number) {
+	const leader = newLeader();
+	const [first, second] = [setUp(usableBytes, 100 * MIB, leader), setUp(usableBytes, 100 * MIB, leader)];
+	return { leader, first, second, running: first.submit(LARGE) };
 }
 
 test('deletion gate: with ample disks, a deletion needs no check and no query', () => {
@@ -131,4 +149,46 @@ test('deletion gate: a waiting deletion is dropped once its call has ended, or a
 		nextRound();
 	}
 	assert.equal(patient.outcome, 'dropped');
+});
+
+test('deletion gate: a deletion through another member is proposed at once only if both fit together', () => {
+	const outcomes = [6 * MIB, 4 * MIB].map((usableBytes) => setUpPair(usableBytes).second.submit(LARGE).outcome);
+	assert.deepEqual(outcomes, ['proposed', 'waiting']);
+});
+
+test('deletion gate: once a deletion through another member has settled, the space that it has left decides', () => {
+	const outcomes = [4 * MIB, 2 * MIB].map((usableBytes) => {
+		const { first, second, running } = setUpPair(4 * MIB);
+		running.settle();
+		first.nextRound();
+		second.other.usableBytes = usableBytes;
+		const call = second.submit(LARGE);
+		second.nextRound();
+		return call.outcome;
+	});
+	assert.deepEqual(outcomes, ['proposed', 'refused']);
+});
+
+test('deletion gate: a reservation expires unless its member renews it', () => {
+	const outcomes = [true, false].map((isAlive) => {
+		const { leader, first, second } = setUpPair(4 * MIB);
+		leader.seconds += RESERVATION_SECONDS - 1;
+		if (isAlive) {
+			first.gate.poll();
+			first.nextRound();
+		}
+		leader.seconds += 1;
+		return second.submit(LARGE).outcome;
+	});
+	assert.deepEqual(outcomes, ['waiting', 'proposed']);
+});
+
+test('deletion gate: a large deletion waits until the leader responds', () => {
+	const leader = Object.assign(newLeader(), { isReachable: false });
+	const { submit, nextRound } = setUp(4 * MIB, 100 * MIB, leader);
+	const call = submit(LARGE);
+	const before = call.outcome;
+	leader.isReachable = true;
+	nextRound();
+	assert.deepEqual([before, call.outcome], ['waiting', 'proposed']);
 });

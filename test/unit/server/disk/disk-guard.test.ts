@@ -31,6 +31,7 @@ function runGuard({ own, leader = 1, others, preferred }: Situation) {
 	const members = slots.map((slot) => ({ slot, id: `a${slot}`, name: '', peerUrls: [`http://m${slot}:1`], clientUrls: [], learner: false }));
 	reader.write((view) => bootstrap(view, { clusterId: 'c', members }, toIndex(1)));
 	const seen = { moves: [] as number[], reasons: [] as string[], raised: 0, requests: 0, quorumFreeBytes: null as number | null };
+	const published: DiskState[] = [];
 	const disk = { roomBytes: (own === 'short' ? SHORT : HEALTHY).roomBytes, isShort: own === 'short', isStalled: false, waitedMilliseconds: 0 };
 	const leaderView: LeaderView = { role: leader === 1 ? 'leader' : 'follower', term: 1 as Term, leader: leader as Slot };
 	const guard = new DiskGuard(
@@ -54,7 +55,7 @@ function runGuard({ own, leader = 1, others, preferred }: Situation) {
 					seen.moves.push(slot);
 					seen.reasons.push(reason);
 				},
-				publishDisk: () => {},
+				publishDisk: (state) => published.push(state),
 				publishQuorumFreeSpace: (roomBytes) => {
 					seen.quorumFreeBytes = roomBytes;
 				},
@@ -68,7 +69,7 @@ function runGuard({ own, leader = 1, others, preferred }: Situation) {
 		}
 	};
 	second();
-	return { seen, second };
+	return { seen, second, published };
 }
 
 const CASES: readonly (readonly [string, Situation, moves: number[], raised: number])[] = [
@@ -115,4 +116,8 @@ test('disk guard: a member that stops responding keeps the free space that it la
 test('disk guard: a transfer states whether the disk is full or stalled', () => {
 	const reasons = (['short', 'hanging'] as const).map((own) => runGuard({ own, others: [HEALTHY, HEALTHY] }).seen.reasons);
 	assert.deepEqual(reasons, [['full_disk'], ['stalled_disk']]);
+});
+
+test('disk guard: the space for a deletion is reported even if the member accepts puts, as while a snapshot occupies the margin', () => {
+	assert.equal(runGuard({ own: 'sound', others: [] }).published.at(-1)?.usableBytes, 0);
 });
