@@ -11,7 +11,7 @@ import type { EngineReader } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { counter, gauge, type Metric } from '../../base/metric.ts';
 import { COMMAND_KIND, type CommandKind, entryKindOf } from '../../protocol/command.ts';
-import type { DiskState, SpaceReservation } from '../../protocol/disk-messages.ts';
+import type { DiskState } from '../../protocol/disk-messages.ts';
 import type { AfterPromises, ApiWorker, LeaderView, MemberProgress, ReadDone } from '../../protocol/interfaces/api-worker.ts';
 import type { ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import type { PeerCall, PeerStats, QueryResults, RaftStatus, RoleChanged, RttHistory, Settled, SpaceStats } from '../../protocol/messages.ts';
@@ -54,6 +54,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	readonly watches: WorkerWatches;
 	readonly v2Watches: WorkerV2Watches;
 	readonly disk: WorkerDisk;
+	readonly statusQueries: StatusQueries;
 	tenantChanges = 0;
 	/** Latency breakdown of writes, for the slow-request report (api/slow). */
 	readonly stages: WriteStages;
@@ -65,7 +66,6 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	readonly #reads: PendingReads;
 	readonly #promises: PromiseBarrier;
 	readonly #queries: PendingQueries;
-	readonly #statusQueries: StatusQueries;
 	readonly #leases: LeaseRequests;
 	readonly #pins: RevisionPins;
 	readonly #status: MemberStatus;
@@ -109,7 +109,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		const requestReadIndex = (): RequestId => this.#reads.requestReadIndex();
 		this.#promises = new PromiseBarrier(options, { store: this.#store, requestReadIndex, wake });
 		this.#queries = new PendingQueries(() => this.#admission.nextId());
-		this.#statusQueries = new StatusQueries(this.#admission, this.#queries, outbox);
+		this.statusQueries = new StatusQueries(this.#admission, this.#queries, outbox);
 		this.stages = new WriteStages(
 			this.#queries,
 			(message) => outbox.post('raft', message),
@@ -120,7 +120,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 			leader: () => this.leaderView.leader,
 			post: (message) => outbox.post('store', message),
 			memberAt: (slot) => this.reader.read(list).find((member) => member.slot === slot) ?? null,
-			queryWitness: (readId, done) => this.#statusQueries.query('witness', done, readId),
+			queryWitness: (readId, done) => this.statusQueries.query('witness', done, readId),
 			queryLeader: ports.queryLeader,
 			wake,
 		});
@@ -256,39 +256,35 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	}
 
 	queryStatus(done: (status: RaftStatus | null) => void): void {
-		this.#statusQueries.query('status', done);
+		this.statusQueries.query('status', done);
 	}
 
 	queryProgress(done: (progress: readonly MemberProgress[] | null) => void): void {
-		this.#statusQueries.query('progress', done);
+		this.statusQueries.query('progress', done);
 	}
 
 	fetchPeerStats(done: (figures: PeerStats | null) => void): void {
-		this.#statusQueries.query('stats', done);
+		this.statusQueries.query('stats', done);
 	}
 
 	callInReverse(call: PeerCall, done: (body: string | null) => void): void {
-		this.#statusQueries.callInReverse(call, done);
-	}
-
-	reserveSpace(reservation: SpaceReservation, done: (otherBytes: number | null) => void): void {
-		this.#statusQueries.reserveSpace(reservation, done);
+		this.statusQueries.callInReverse(call, done);
 	}
 
 	fetchRttHistory(done: (history: readonly RttHistory[] | null) => void): void {
-		this.#statusQueries.query('rtt_history', done);
+		this.statusQueries.query('rtt_history', done);
 	}
 
 	fetchPlacement(done: (placement: LeaderPlacementView | null) => void): void {
-		this.#statusQueries.query('placement', done);
+		this.statusQueries.query('placement', done);
 	}
 
 	fetchSpaceUsage(done: (space: SpaceStats | null) => void): void {
-		this.#statusQueries.query('space', done);
+		this.statusQueries.query('space', done);
 	}
 
 	defragment(done: (result: QueryResults['defragment'] | null) => void): void {
-		this.#statusQueries.defragment(done);
+		this.statusQueries.defragment(done);
 	}
 
 	get elections(): readonly ObservedElection[] {
@@ -301,7 +297,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	}
 
 	moveLeader(target: Slot, reason: TransferReason, done: (code: number) => void): void {
-		this.#statusQueries.move({ target, self: this.#options.selfSlot, leader: this.leaderView.leader, reason }, done);
+		this.statusQueries.move({ target, self: this.#options.selfSlot, leader: this.leaderView.leader, reason }, done);
 	}
 
 	/** Sets the disk state that the peer actor reports to other members, and that leader placement takes into account. */
@@ -415,7 +411,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		this.#promises.tick();
 		this.disk.checkStore();
 		this.#queries.expire(now);
-		this.#statusQueries.expire(now);
+		this.statusQueries.expire(now);
 		this.#leases.expire(now);
 		this.#status.tick();
 		this.#pins.tick();
@@ -568,7 +564,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		this.#reads.leaderChanged();
 		this.#promises.roleChanged(message.role === 'leader');
 		if (this.#status.hasLeader) {
-			this.#statusQueries.leaderChanged(message.leader, message.leader !== this.#options.selfSlot);
+			this.statusQueries.leaderChanged(message.leader, message.leader !== this.#options.selfSlot);
 			// This member may have campaigned during a connection reset, and returned to the same leader.
 			this.#proposals.resendAll();
 			this.#retry();
@@ -596,7 +592,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		this.#proposals.failAll(CODES.stopped.code);
 		this.#reads.failAll(CODES.stopped.code);
 		this.#queries.expire(Number.POSITIVE_INFINITY);
-		this.#statusQueries.expire(Number.POSITIVE_INFINITY);
+		this.statusQueries.expire(Number.POSITIVE_INFINITY);
 		this.#leases.failAll(CODES.stopped.code);
 	}
 }

@@ -53,11 +53,12 @@ export function pollVoterDisks(context: ApiContext, { deletions }: DiskGates): v
 	repeat(context, () => context.worker.disk.waitedMilliseconds === 0 && deletions.poll(), POLL_MILLISECONDS);
 }
 
-function reserveAtLeader({ worker, peers, closed }: ApiContext, reservation: SpaceReservation, done: (otherBytes: number | null) => void): void {
+function reserveAtLeader(context: ApiContext, reservation: SpaceReservation, done: (otherBytes: number | null) => void): void {
+	const { worker, peers, executor, closed } = context;
 	const respond = (otherBytes: number | null): void => void (closed.aborted || done(otherBytes));
 	const { leader } = worker.leaderView;
 	if (leader === worker.selfSlot) {
-		worker.reserveSpace(reservation, respond);
+		executor.run(() => worker.statusQueries.reserveSpace(reservation, respond));
 		return;
 	}
 	const member = worker.reader.read(list).find(({ slot }) => slot === leader);
