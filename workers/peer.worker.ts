@@ -13,6 +13,7 @@ import { peerTiming } from '../src/net/peers/timing.ts';
 import type { MemberRenewals } from '../src/net/tls/authority.ts';
 import { TlsMaterial } from '../src/net/tls/tls-material.ts';
 import { openJsonLogger } from '../src/runtime/logging/json-logger.ts';
+import { processClock } from '../src/runtime/process-clock.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
 import { KeyFiles } from '../src/services/migration/key-files.ts';
 import { markAsClone, readForcedIndex } from '../src/storage/fs/clone-marker.ts';
@@ -67,7 +68,7 @@ export const open: OpenActor<'peer'> = async ({ config, self, facts, outbox, exe
 		migrationKey: (id) => new KeyFiles(config.dataDir).read(id),
 		logger,
 	});
-	const actor = new PeerActor({ outbox, links: network.links, logger });
+	const actor = new PeerActor({ outbox, links: network.links, logger, clock: processClock });
 	return {
 		actor,
 		facts: null,
