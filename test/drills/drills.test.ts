@@ -12,7 +12,7 @@ import { drawPlan } from './plan.ts';
 import { PREVIOUS, TESTED, treeOf } from './site/sandbox.ts';
 
 /** Together, they draw every accident, and cheap procedures. Choose them again when a new action changes the draws. */
-const FIXED_SEEDS = [63_714, 585_114, 595_272];
+const FIXED_SEEDS = [264_079, 339_728, 493_988];
 const MINUTES = Number(process.env['DRILL_MINUTES'] ?? 60);
 /** A drill mostly waits, so several can share a core. */
 const JOBS = Number(process.env['DRILL_JOBS'] ?? 3);

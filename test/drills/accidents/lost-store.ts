@@ -1,0 +1,36 @@
+/** All members lose their disks, and are started again with their usual flags. They must not found an empty cluster beside the backups. */
+import { page } from '../site/manual.ts';
+import { TESTED } from '../site/sandbox.ts';
+import { backUpNow } from '../tasks/backup.ts';
+import { moveAside } from '../tasks/directories.ts';
+import { restoreAll } from '../tasks/restore.ts';
+
+const MEMBER_KNOWN = 8;
+
+export const accident = {
+	comesAfter: true,
+	async strike(drill) {
+		const { site, operator, clients, faults } = drill;
+		// Other flags would found a cluster with another ID, which has no backups.
+		const isFounder = ({ joinCommand, clusterFlags, release }) => joinCommand === null && clusterFlags === site.clusterFlag && release === TESTED;
+		if (!site.shape.hasBackups || !site.members.every(isFounder) || faults.needs('oldSite')) {
+			return false;
+		}
+		await faults.endAll();
+		const { revision } = clients.ledger;
+		const name = await backUpNow(drill);
+		site.report.comment('all members lose their disks');
+		await Promise.all(site.members.map(({ service }) => service.kill({ staysDown: true })));
+		for (const server of site.members) {
+			await moveAside(drill, server);
+			server.service.explainedCodes.add(MEMBER_KNOWN);
+			server.service.start();
+		}
+		await operator.until('all members to refuse to start', () => site.members.every(({ service }) => !service.isRunning));
+		for (const { service } of site.members) {
+			service.explainedCodes.delete(MEMBER_KNOWN);
+		}
+		await restoreAll(drill, page('backups.md').block('import latest').replace('latest', name), revision);
+		return true;
+	},
+};
