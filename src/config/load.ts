@@ -1,6 +1,7 @@
 /**
  * Loads the configuration from flags, environment variables and the configuration file. Does no I/O itself: the caller supplies `readFile`.
- * As in etcd, flags and variables are ignored if there is a configuration file. Setting an option both as a flag and as a variable is an error.
+ * As in etcd, flags and variables are ignored if there is a configuration file, unless that is unsafe (sources/shadowed.ts). Setting an option both
+ * as a flag and as a variable is an error.
  */
 import { EXIT_CODES } from '../base/exit-codes.ts';
 import { ETCD_API_VERSION, QUORATE_VERSION } from '../base/version.ts';
@@ -13,6 +14,7 @@ import { readFlags } from './read-flags.ts';
 import { badConfig, type ConfigProblem, type ForeignSetting, good, type Result, type Setting, type Settings } from './setting.ts';
 import { fitSettings } from './sources/fit.ts';
 import { checkForStart, type HasData } from './sources/restart.ts';
+import { findLostSettings } from './sources/shadowed.ts';
 import { quoteShort, readValues } from './values.ts';
 
 /** Returns the file's text, or the reason why it cannot be read. */
@@ -58,7 +60,7 @@ export function loadConfig(
 	if (!gathered.ok) {
 		return toError(gathered.problem);
 	}
-	const { settings, warnings } = gathered.value;
+	const { settings, beside, warnings } = gathered.value;
 	const refused = settings.foreign.find(({ option, text }) => option.refused && text !== '' && !option.harmless.includes(text));
 	if (refused !== undefined) {
 		return toError({ exit: 'bad_config', line: `${refused.label}: ${quoteShort(refused.text)} is not supported: ${refused.option.why}` });
@@ -67,6 +69,11 @@ export function loadConfig(
 	const checked = checkForStart(fitted.settings, hasData);
 	if (!checked.ok) {
 		return toError(checked.problem);
+	}
+	const isFirstStart = beside.length > 0 && hasData(checked.value.config, fitted.settings) === false;
+	const lost = findLostSettings({ inFile: settings.own, beside }, isFirstStart);
+	if (lost.length > 0) {
+		return toError({ exit: 'bad_config', line: lostLine(configFilePath(flags.value.own, environment), lost) });
 	}
 	return {
 		kind: 'serve',
@@ -91,6 +98,8 @@ function versionText(program: ServerName): string {
 
 interface Gathered {
 	readonly settings: Settings;
+	/** The flags and variables that a configuration file replaces. */
+	readonly beside: readonly Setting[];
 	readonly warnings: readonly string[];
 }
 
@@ -99,8 +108,9 @@ function gather(flags: Settings, environment: Environment, readFile: ReadFile): 
 	const path = configFilePath(flags.own, environment);
 	if (path !== '') {
 		const settings = readConfigSettings(path, readFile);
+		const beside = [...flags.own, ...variables.own];
 		return settings.ok
-			? good({ settings: settings.value, warnings: [...shadowedByFile(path, flags, variables), ...settings.value.warnings] })
+			? good({ settings: settings.value, beside, warnings: [...shadowedByFile(path, flags, variables), ...settings.value.warnings] })
 			: settings;
 	}
 	const flagLabels = new Map<string, string>([
@@ -114,7 +124,7 @@ function gather(flags: Settings, environment: Environment, readFile: ReadFile): 
 		}
 	}
 	const settings = { own: [...flags.own, ...variables.own], foreign: [...flags.foreign, ...variables.foreign], unknown: variables.unknown };
-	return good({ settings, warnings: settings.unknown.map((name) => `unrecognized environment variable ${name}`) });
+	return good({ settings, beside: [], warnings: settings.unknown.map((name) => `unrecognized environment variable ${name}`) });
 }
 
 /** Returns an empty string if no file is configured. */
@@ -132,6 +142,12 @@ function shadowedByFile(path: string, flags: Settings, variables: Settings): str
 		.map(({ label }) => label)
 		.filter((label) => label !== '--config-file');
 	return shadowed.length === 0 ? [] : [`--config-file: ${path} is used, so these are ignored: ${shadowed.join(', ')}`];
+}
+
+/** Omits the values, because a join token is a secret. */
+function lostLine(path: string, lost: readonly Setting[]): string {
+	const rule = `would be ignored, because --config-file ${path} replaces all flags and variables`;
+	return `${lost.map(({ label }) => label).join(', ')}: ${rule}: set ${lost.map(({ name }) => `"${name}:"`).join(', ')} in that file instead`;
 }
 
 /** Returns a warning for each value that is lost because the option is set again under another name. */

@@ -26,7 +26,9 @@ Set each option with a flag, with an environment variable, or in a configuration
 | Environment | \`ETCD_HEARTBEAT_INTERVAL=200\` |
 | File | \`heartbeat-interval: 200\` in the YAML or JSON file passed to \`--config-file\` |
 
-* With \`--config-file\`, all other flags and the environment are ignored, as in etcd.
+* With \`--config-file\`, all other flags and the environment are ignored, as in etcd. The member refuses to start if the
+  file leaves one of these at its default: \`--join\`, certificates and their restrictions, \`--enable-v2=false\`, the
+  audit log, the backup target and key, and at the first start \`--data-dir\`, the initial cluster and discovery.
 * Setting an option with both a flag and an environment variable is an error.
 * If the value of an etcd option is outside quorate's range, the member uses the nearest limit and logs a warning.
   See [Compatibility with etcd's options](etcd-differences.md#options).

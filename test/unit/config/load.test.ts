@@ -107,9 +107,26 @@ test('config: environment: the same option as flag and variable is an error that
 });
 
 test('config: file: it overrides flags and variables, with a warning', () => {
-	const { config, warnings } = served(load(['--config-file', 'f.yml', '--name', 'x'], { ETCD_DATA_DIR: '/d' }, 'name: f\nheartbeat-interval: 50\n'));
-	assert.deepEqual([config.name, config.dataDir, config.heartbeatInterval], ['f', 'f.quorate', 50]);
+	const { config, warnings } = served(
+		load(['--config-file', 'f.yml', '--name', 'x'], { ETCD_DATA_DIR: '/d' }, 'name: f\ndata-dir: /f\nheartbeat-interval: 50\n'),
+	);
+	assert.deepEqual([config.name, config.dataDir, config.heartbeatInterval], ['f', '/f', 50]);
 	assert.deepEqual(warnings, ['--config-file: f.yml is used, so these are ignored: --name, ETCD_DATA_DIR']);
+});
+
+test('config: file: an option beside it is refused if its loss would select another store or remove a protection', () => {
+	const beside = (flags: readonly string[], file: string, environment = {}) => load(['--config-file=f', ...flags], environment, file);
+	refused(beside(['--join=a:1', '--join-token=m4:secret'], 'name: m4'), 1, /^(?!.*secret).*--join, --join-token: .*"join:", "join-token:"/);
+	refused(beside([], 'name: m4', { ETCD_DATA_DIR: '/d' }), 1, /ETCD_DATA_DIR: would be ignored/);
+	refused(beside(['--initial-cluster-state=existing'], 'initial-cluster-state: new'), 1, /--initial-cluster-state: would be ignored/);
+	refused(beside(['--client-cert-auth'], 'client-transport-security: {client-cert-auth: false}'), 1, /--client-cert-auth: would be ignored/);
+	refused(beside(['--enable-v2=false'], 'name: m4'), 1, /--enable-v2: would be ignored/);
+});
+
+test("config: file: a restart ignores the bootstrap options beside it, as well as default values and clients' variables", () => {
+	const environment = { ETCD_DATA_DIR: '/d', ETCD_INITIAL_CLUSTER_STATE: 'existing', ETCD_CLIENT_CERT_AUTH: 'false', ETCD_CERT_FILE: 'client.crt' };
+	const read = () => ({ ok: true, text: 'name: f' }) as const;
+	assert.equal(served(loadConfig(['--config-file=f'], environment, read, () => true)).config.dataDir, 'f.quorate');
 });
 
 test('config: file: its path may come from the environment', () => {
