@@ -197,6 +197,7 @@ test('packages: deb: on a minimal Debian system with etcd', async (t) => {
 	});
 	await t.test('a first installation starts the service only if etcd does not have its port', () => {
 		root.run(`mkdir -p /run/systemd/system; printf '#!/bin/sh\\necho "$@" >> /calls\\n' > /usr/bin/systemctl; chmod +x /usr/bin/systemctl`);
+		root.run('rm -rf /var/lib/quorate /etc/systemd/system/multi-user.target.wants/etcd.service');
 		const countStarts = ': > /calls; dpkg --install /package.deb >&2; grep -c restart /calls || true; dpkg --purge quorate >&2';
 		assert.deepEqual([root.run(countStarts), root.run(`${START_ETCD}; ${countStarts}`)], ['1\n', '0\n']);
 	});
