@@ -101,7 +101,8 @@ async function openFeatures(context: ApiContext) {
 	const facts = factsRoute(FACTS_PATH, async () => {
 		const cpuWait = measureCpuWait();
 		const { collectFacts } = await import('../src/admin/doctor/member/collect.ts');
-		return { ...(await collectFacts(config, self.memberId, readers.sizes().usedBytes)), cpuWaitMs: await cpuWait };
+		const collected = await collectFacts(config, self.memberId, readers.sizes().usedBytes);
+		return { ...collected, processId: self.boot.toString(16), cpuWaitMs: await cpuWait };
 	});
 	return {
 		migration,

@@ -1,7 +1,7 @@
 /**
  * Takeover: a member that starts on an etcd data directory converts the keys, leases, users, members and log to its own format. It keeps the member
- * and cluster IDs. It never modifies etcd's files, so you can roll back by starting etcd again. After that, the operator must choose which data to
- * keep.
+ * and cluster IDs. It never modifies etcd's files, so you can roll back by deleting the barrier (etcd-barrier.ts) and starting etcd again. After
+ * that, the operator must choose which data to keep.
  */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { electionTicks } from '../config/ticks.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
 import { minTtlSeconds } from '../state/lease/ttl-bounds.ts';
 import type { DataDirectory } from '../storage/data-dir/data-directory.ts';
-import { createEtcdBarrier, ETCD_FOLDER } from '../storage/data-dir/etcd-barrier.ts';
+import { createEtcdBarrier, createTakeoverBarrier, ETCD_FOLDER, TAKEOVER_BARRIER } from '../storage/data-dir/etcd-barrier.ts';
 import { removePartialData } from '../storage/data-dir/partial-data.ts';
 import {
 	readEtcdWalPath,
@@ -52,6 +52,11 @@ export async function handleEtcdData(config: TakeoverConfig, directory: DataDire
 		lock.release();
 		throw error;
 	}
+	// This must follow the checks. After a rollback, a refused start of quorate must not lock etcd out.
+	const problem = createTakeoverBarrier(heldPath(directory.path));
+	if (problem !== null) {
+		logger.log('warn', 'cannot create the file that prevents etcd from starting on its old data', { file: TAKEOVER_BARRIER, error: problem });
+	}
 	releaseWhenDeleted(directory.path, lock, logger);
 }
 
@@ -64,7 +69,7 @@ function releaseWhenDeleted(directory: string, lock: DatabaseLock, logger: Logge
 		lock.release();
 		if (!existsSync(join(directory, ETCD_FOLDER)) && createEtcdBarrier(heldPath(directory)) === null) {
 			clearInterval(timer);
-			logger.log('info', "etcd's data has been deleted: etcd can no longer start on this data directory", { 'data-dir': directory });
+			logger.log('info', "etcd's data has been deleted", { 'data-dir': directory });
 		}
 	}, DELETION_CHECK_MILLISECONDS).unref();
 }

@@ -102,6 +102,8 @@ test('clients: from-etcd.md: replace the binary, roll back with and without the 
 		start(ETCD.replace('/var/lib/etcd', '/var/lib/etcd.new')),
 		note('restored', 'keys'),
 		'stop 1 2 3',
+		refusal('accident', ETCD, 'member and proxy'),
+		onEach(inline('rm /var/lib/etcd/proxy')),
 		start(ETCD),
 		note('back', 'keys'),
 		'ctl put c 3\nstop 1 2 3',
@@ -119,7 +121,7 @@ test('clients: from-etcd.md: replace the binary, roll back with and without the 
 	assert.match(before ?? '', /^\d+$/);
 	assert.equal(after, before);
 	const twoHistories = String(EXIT_CODES.data_dir_foreign);
-	assert.deepEqual(noted, { v2: V2_KEYS, restored: 'a 1 b 2', back: 'a 1', twoHistories, quorates: 'a 1 b 2', etcds: 'a 1 c 3' });
+	assert.deepEqual(noted, { v2: V2_KEYS, restored: 'a 1 b 2', accident: '1', back: 'a 1', twoHistories, quorates: 'a 1 b 2', etcds: 'a 1 c 3' });
 });
 
 /** A writer that records its acknowledged keys, and a watcher. Both keep trying while the servers are down. */
@@ -145,6 +147,7 @@ function stepsUnder(heading: string): readonly string[] {
 			'Save a snapshot': `${block('snapshot save quorate.db')}\n[ -e stopped ] || await_writes 2`,
 			'Stop quorate': 'stop 1 2 3',
 			'restore it': onEach(block('snapshot restore quorate.db')),
+			'Delete the file': onEach(code),
 			'Start etcd': start(ETCD.replace('--data-dir /var/lib/etcd', code)),
 			'Start the clients': '[ ! -e stopped ] || start_clients',
 		}).find(([phrase]) => step.includes(phrase));

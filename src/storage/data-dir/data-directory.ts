@@ -17,7 +17,7 @@ import { asDiskFault, createDirectory, ensureDirectory, isTemporary, removeMatch
 import { isDiskFull } from '../fs/full-disk.ts';
 import { heldPath, holdDirectory, requireInPlace } from '../fs/held-directories.ts';
 import { LOCAL_WAL, WAL_RECORD, walDirectoryOf } from '../wal/files/location.ts';
-import { createEtcdBarrier, ETCD_FOLDER, hasEtcdBarrier, hasEtcdData, holdsFiles } from './etcd-barrier.ts';
+import { createEtcdBarrier, ETCD_FOLDER, hasEtcdBarrier, hasEtcdData, holdsFiles, TAKEOVER_BARRIER } from './etcd-barrier.ts';
 import { FOUNDERS_FILE } from './founders-file.ts';
 import { JOINED_CERTIFICATES } from './joined-file.ts';
 import { type DirectoryLock, hasLockFile, isLockEntry, lockDirectory } from './lock.ts';
@@ -51,6 +51,7 @@ const OWN_FILES: ReadonlySet<string> = new Set([
 	JOINED_CERTIFICATES,
 	OWN_CERTIFICATES,
 	LOST_AND_FOUND,
+	TAKEOVER_BARRIER,
 	TAKEOVER_FILE,
 	ETCD_WAL_RECORD,
 	V2_DISABLED_FILE,
@@ -85,7 +86,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
 		if (inspected.identity === null) {
 			removeMatching(path, isLeftOver);
 		}
-		const warnings = [...makePrivate(path, flag), ...barrierWarnings(path, flag, inspected.identity), ...nestedDataWarnings(path, inspected)];
+		const warnings = [...makePrivate(path, flag), ...barrierWarnings(path, flag, inspected.identity)];
 		return new DataDirectory({ path, walDir: options.walDir ?? '', ...inspected }, lock, warnings);
 	} catch (error) {
 		await lock.release();
@@ -127,7 +128,7 @@ export class DataDirectory {
 	readonly isFromEtcd: boolean;
 	/** Unrelated entries found on first boot, such as certificates, shell dotfiles or a file server's snapshot folder. They are left alone. */
 	readonly otherFiles: readonly string[];
-	/** Warnings about safeguards that could not be set up, such as private permissions, and about a moved or deleted barrier. The member runs anyway. */
+	/** Warnings about safeguards that could not be set up, such as private permissions, and about a deleted barrier. The member runs anyway. */
 	readonly warnings: string[];
 	#identity: MemberIdentity | null;
 	readonly #lock: DirectoryLock;
@@ -223,12 +224,6 @@ export class DataDirectory {
 			this.warnings.push(`--data-dir=${this.path}: cannot create the file ${ETCD_FOLDER}, which prevents etcd from starting here: ${problem}`);
 		}
 	}
-}
-
-/** Debian's etcd keeps its data in /var/lib/etcd/default, which is easily confused with the parent. Like etcd, the member still starts. */
-function nestedDataWarnings(path: string, { otherFiles, needsTakeover }: DirectoryInspection): readonly string[] {
-	const nested = needsTakeover ? undefined : otherFiles.find((name) => existsSync(join(path, name, ETCD_FOLDER, 'snap', 'db')));
-	return nested === undefined ? [] : [`starting with an empty store; to use the existing data, restart with --data-dir=${join(path, nested)}`];
 }
 
 /** Creates the directory, and throws FatalError unless a file can be written there. A full disk passes a check of the permissions. */

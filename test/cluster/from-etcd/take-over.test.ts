@@ -5,7 +5,7 @@
  */
 // Needs: etcd, etcdctl
 import assert from 'node:assert/strict';
-import { copyFileSync, renameSync } from 'node:fs';
+import { copyFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { etcdctl, mustEtcdctl } from '../../support/clients/etcdctl.ts';
@@ -70,6 +70,10 @@ for (const version of ETCD_VERSIONS) {
 			}
 			const after = etcd.members.map(({ dataDir }) => stampsOf(join(dataDir, 'member')));
 			assert.deepEqual(after, stamps, "etcd's own files are unchanged");
+			await assert.rejects(etcd.first().start(), /both member and proxy/i);
+			for (const { dataDir } of etcd.members) {
+				rmSync(join(dataDir, 'proxy'));
+			}
 			await Promise.all(etcd.members.map((member) => member.start()));
 			assert.equal((await etcd.first().client.hashKv(committedRevision))?.hash, hash, 'etcd still starts on its data, and has the same hash');
 			await killAll(etcd.members);

@@ -50,12 +50,17 @@ test("wal-dir: a takeover reads etcd's --wal-dir, and etcd can be started again"
 	await member.client.put('by', 'quorate');
 	await member.stop();
 	assert.ok(hasSegments(directories));
+	await assert.rejects(etcd.start(), /both member and proxy/i);
+	rmSync(join(directories.dataDir, 'proxy'));
 	await etcd.start();
 	assert.equal(await etcd.client.get('by'), 'etcd');
 	await etcd.stop();
 	// The check must not depend on --wal-dir still naming etcd's directory.
 	const error = await attemptStart(startWith({ ...directories, walDir: directories.dataDir }), (started) => started.stop());
 	assert.match(error?.message ?? '', /etcd has run on this data since the takeover/);
+	// The refused start must not lock etcd out.
+	await etcd.start();
+	await etcd.stop();
 });
 
 test('wal-dir: import creates the WAL there, and doctor reports when it is missing', async () => {

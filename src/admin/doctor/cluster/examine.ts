@@ -24,7 +24,7 @@ import {
 } from './rules.ts';
 import { judgeSecurity, uncheckedSecurity } from './security.ts';
 import { withStarvedMembers } from './starved.ts';
-import { compareStores, type Hash } from './stores.ts';
+import { compareStores, type Hash, judgeProcesses, separateStoresFinding } from './stores.ts';
 
 export interface ClusterPorts {
 	/** Streams the dashboard's cluster status events, one per second. Connects to `url` if given, or else to the first endpoint that responds. */
@@ -73,6 +73,7 @@ export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
 		{ ...PASSED, notices: slowFailover(members, facts) },
 		judgeFsyncLatency(state, samples, facts),
 		...atEndpoints,
+		checked(judgeProcesses(given)),
 		...results,
 		checked(facts.flatMap((each) => judgeMember(each, Date.now()))),
 		...facts.map(({ name, machine }) => uncheckedMachine(name, machine)),
@@ -93,8 +94,11 @@ async function queryEndpoint(url: string, { members }: ClusterState, ports: Clus
 		if (report === null) {
 			return isAdvertised ? NOTHING : { ...NOTHING, ...notChecked('', explainStatus(status, url)) };
 		}
-		const why = `${report.facts.name} at this endpoint belongs to another cluster, which was not checked`;
-		return members.some(({ id }) => id === report.facts.id) ? { ...NOTHING, report } : { ...NOTHING, ...notChecked(url, why) };
+		if (members.some(({ id }) => id === report.facts.id)) {
+			return { ...NOTHING, report };
+		}
+		const what = `${report.facts.name} at this endpoint belongs to another cluster`;
+		return { ...NOTHING, ...notChecked(url, `${what}, which was not checked`), findings: [separateStoresFinding(url, what)] };
 	} catch (error) {
 		return isAdvertised ? NOTHING : { ...NOTHING, ...notChecked(url, `this endpoint was not checked: ${reasonOf(error)}`) };
 	}

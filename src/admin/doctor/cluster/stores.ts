@@ -1,4 +1,4 @@
-/** Compares the members' stores by their hashes. */
+/** Compares the members' stores by their hashes, and checks that all endpoints serve the same store. */
 import { reasonOf } from '../../../base/reason.ts';
 import { titleOf } from '../../../clients/status/member-title.ts';
 import { samplesOf } from '../../../clients/status/metric-lines.ts';
@@ -6,12 +6,40 @@ import { leaderOf } from '../../../clients/status/stream-state.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { type Checked, type Finding, notChecked, PASSED } from '../finding.ts';
 import type { Reports } from './reports.ts';
+import type { FactsReport } from './rules.ts';
 
 /** HashKV of the whole keyspace at a revision. Rejects if there is no response. */
 export type Hash = (url: string, revision: number) => Promise<{ readonly hash: number; readonly compactRevision: string }>;
 
 /** Larger stores would take seconds to hash. They are left to the leader's periodic corruption check (--corrupt-check-time). */
 const HASHED_BYTES_MAX = 64 * 2 ** 20;
+
+/** Finds endpoints at which different processes have the same member ID, as machines do that once ran alone with the default URLs. */
+export function* judgeProcesses(atEndpoints: readonly FactsReport[]): Iterable<Finding> {
+	for (const { url, facts } of atEndpoints) {
+		const first = atEndpoints.find((each) => each.facts.id === facts.id);
+		// Earlier releases report no process ID.
+		if (first !== undefined && (first.facts.processId !== facts.processId || first.facts.name !== facts.name)) {
+			yield separateStoresFinding(
+				url,
+				`${facts.name} at this endpoint is another process than ${first.facts.name} at ${first.url}, with the same ID`,
+			);
+		}
+	}
+}
+
+export function separateStoresFinding(url: string, what: string): Finding {
+	return {
+		name: 'separateStores',
+		severity: 'critical',
+		where: url,
+		what,
+		why: 'The endpoints serve separate stores. A client that uses them reads and writes different data, depending on its connection.',
+		remedy:
+			'if the endpoints should be one cluster, choose the store to keep. Stop the other members, move their data directories aside, and add ' +
+			'them with quorate member add NAME --join --peer-urls URL. Otherwise, correct --endpoints',
+	};
+}
 
 /** `urls` has a client URL for each member that responds, by member ID. */
 export async function compareStores(reports: Reports, urls: ReadonlyMap<string, string>, hash: Hash): Promise<Checked> {

@@ -11,6 +11,8 @@ export interface MemberFacts {
 	/** In hex. */
 	readonly id: string;
 	readonly name: string;
+	/** Drawn when the process starts. It tells apart processes that have the same IDs. Absent in earlier releases. */
+	readonly processId?: string;
 	/** The member's clock, in Unix milliseconds. */
 	readonly now: number;
 	/** Options that should be the same on all members, by name (compared-options.ts). */

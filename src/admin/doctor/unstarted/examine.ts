@@ -10,10 +10,12 @@ import type { TlsMaterial } from '../../../net/tls/tls-material.ts';
 import { SILENT } from '../../../protocol/interfaces/logger.ts';
 import { hasEtcdData } from '../../../storage/data-dir/etcd-barrier.ts';
 import { identityWarnings, type MemberIdentity } from '../../../storage/data-dir/member-identity.ts';
+import { refuseMisplacedData } from '../../../storage/data-dir/restore-guard.ts';
 import { openCertificates } from '../../preflight/certificates.ts';
 import { checkOwnPeerUrls, SYSTEM_RESOLVER } from '../../preflight/own-peer-urls.ts';
 import { claimsOf } from '../../preflight/port-claims.ts';
 import { rejectNameOfOtherMember } from '../../preflight/renaming.ts';
+import { refuseSeparateStore } from '../../preflight/separate-stores.ts';
 import { uncheckedSecurity } from '../cluster/security.ts';
 import { type Checked, checked, combined, type Diagnosis, type Finding, listOf, notChecked, PASSED } from '../finding.ts';
 import { judgeInstallation } from '../member/addon.ts';
@@ -90,10 +92,19 @@ async function examineMember(config: Config): Promise<Checked> {
 	const certificates = await findingsOf(name, async () => {
 		tls = (await openCertificates(config, SILENT)).peer;
 	});
+	const wrongStore = await findingsOf(name, async () => {
+		if (identity === null && inspected?.needsTakeover === false) {
+			refuseMisplacedData(config, inspected.otherFiles);
+		}
+		if ((isVerified || !existsSync(config.dataDir)) && certificates.length === 0) {
+			await refuseSeparateStore(config, identity, tls);
+		}
+	});
 	const own = combined(
 		ofDirectory,
 		checked([
 			...findings,
+			...wrongStore,
 			...certificates,
 			...(identity === null ? await findingsOf(name, () => checkOwnPeerUrls(config, { ...SYSTEM_RESOLVER, attempts: 1 })) : []),
 			...(config.unsafeNoFsync ? [fsyncDisabledFinding(name)] : []),

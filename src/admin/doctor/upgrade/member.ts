@@ -64,7 +64,7 @@ function planFor({ name, dataDir, walDir, valueCompression }: MemberDirectory, p
 	if (needsTakeover) {
 		plan.push(
 			`${QUORATE_VERSION} takes over etcd's data in ${dataDir}: keys, leases, users and members. It verifies etcd's files only then`,
-			"stop all etcd members first; etcd's files are left unchanged, so you can roll back by starting etcd again",
+			"stop all etcd members first; etcd's files are left unchanged, so you can roll back: see docs/how-to/from-etcd.md",
 			...wal,
 		);
 		return PASSED;

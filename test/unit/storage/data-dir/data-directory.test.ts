@@ -222,19 +222,14 @@ test('data directory: mode: a directory that cannot be made private is opened wi
 	}
 });
 
-for (const [deleted, warning] of [
-	['member', /starts with its existing data/],
-	['member.json', /starts empty/],
-] as const) {
-	test(`data directory: etcd: a directory that has lost ${deleted} opens with a warning`, async () => {
-		const path = freshPath();
-		await initialize(path);
-		rmSync(join(path, deleted));
-		const directory = await open(path);
-		await directory.close();
-		assert.match(directory.warnings.join(), warning);
-	});
-}
+test('data directory: etcd: a directory that has lost the barrier file opens with a warning', async () => {
+	const path = freshPath();
+	await initialize(path);
+	rmSync(join(path, 'member'));
+	const directory = await open(path);
+	await directory.close();
+	assert.match(directory.warnings.join(), /starts with its existing data/);
+});
 
 test('data directory: etcd: a directory that an earlier release restored opens without a restore ID', async () => {
 	const path = freshPath();
@@ -245,13 +240,4 @@ test('data directory: etcd: a directory that an earlier release restored opens w
 	const directory = await open(path);
 	await directory.close();
 	assert.deepEqual(directory.warnings, []);
-});
-
-test("data directory: the parent of etcd's data directory gets a warning that names the right path", async () => {
-	const path = freshPath();
-	mkdirSync(join(path, 'default/member/snap'), { recursive: true, mode: 0o700 });
-	writeFileSync(join(path, 'default/member/snap/db'), 'x');
-	const directory = await open(path, { takesOver: true });
-	await directory.close();
-	assert.deepEqual(directory.warnings, [`starting with an empty store; to use the existing data, restart with --data-dir=${path}/default`]);
 });
