@@ -7,6 +7,7 @@ import { createHash, randomInt } from 'node:crypto';
 import { ensureCertificates, logCertificateWarnings, openCertificates } from '../admin/preflight/certificates.ts';
 import { checkOwnPeerUrls } from '../admin/preflight/own-peer-urls.ts';
 import { claimsOf } from '../admin/preflight/port-claims.ts';
+import { refuseSeparateStore } from '../admin/preflight/separate-stores.ts';
 import { must } from '../base/assert.ts';
 import { ETCD_API_VERSION, QUORATE_VERSION } from '../base/version.ts';
 import type { Config } from '../config/config.ts';
@@ -30,6 +31,7 @@ import { NOT_RESTORED } from '../state/members/restored-state.ts';
 import { type DataDirectory, openDataDirectory } from '../storage/data-dir/data-directory.ts';
 import { defaultDirectory } from '../storage/data-dir/default-directory.ts';
 import { identityWarnings } from '../storage/data-dir/member-identity.ts';
+import { refuseMisplacedData } from '../storage/data-dir/restore-guard.ts';
 import { readV2Default, readV2Forwarding, writeV2Default, writeV2Forwarding } from '../storage/data-dir/v2-default.ts';
 import { writeAbstention } from '../storage/fs/abstention-marker.ts';
 import { refuseClone } from '../storage/fs/clone-marker.ts';
@@ -70,6 +72,7 @@ export async function serve(
 	requireInPlace(directory.path);
 	const found = await findFounders(await ensureCertificates({ ...configured, dataDir: directory.path }), directory, logger);
 	const certificates = await openCertificates(found, logger);
+	const findSeparateStore = await refuseSeparateStore(found, directory.identity, certificates.peer);
 	const self = await resolveIdentity(found, directory, { tls: certificates.peer, logger });
 	const config = { ...found, ...plan.resolved, enableV2: v2Flag ?? v2Default(directory, logger), ...v2Routing(found, settings, directory) };
 	const ends = { exit: exitWith, exitEndsThreads: endsThreads() };
@@ -118,6 +121,7 @@ export async function serve(
 		(await import('./only-member.ts')).becomeOnlyMember(directory, self.memberId, logger);
 	}
 	await supervisor.start();
+	void findSeparateStore().then((problem) => problem === null || endSoon('data_dir_foreign', problem));
 	notice.opened();
 	stop.ready();
 	void renewal?.check();
@@ -221,11 +225,12 @@ function rotateLogs({ files: [file], rotation }: LogSettings, logger: Logger): v
 	}
 }
 
-async function refuseWrongMember(config: Config, { path, identity, isNew }: DataDirectory): Promise<void> {
+async function refuseWrongMember(config: Config, { path, identity, isNew, otherFiles }: DataDirectory): Promise<void> {
 	if (!config.forceNewCluster) {
 		refuseClone(path);
 	}
 	if (isNew) {
+		refuseMisplacedData(config, otherFiles);
 		await checkOwnPeerUrls(config);
 	} else if (identity !== null && identity.name !== config.name) {
 		const { rejectNameOfOtherMember } = await import('../admin/preflight/renaming.ts');
