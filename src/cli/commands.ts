@@ -3,7 +3,8 @@ import { suggestion } from '../base/arguments/suggestions.ts';
 import { endProcess } from './fatal-exit.ts';
 import { ETCD_PROGRAMS, PROXY_NAMES, SHORT_NAMES } from './program-name.ts';
 
-type Run = (argv: readonly string[]) => unknown;
+/** Resolves only once the command has finished. */
+type Run = (argv: readonly string[]) => Promise<void>;
 
 export const COMMANDS: ReadonlyMap<string, () => Promise<Run>> = new Map<string, () => Promise<Run>>([
 	['check', async () => (await import('./check-latency.ts')).runCheck],
@@ -28,6 +29,6 @@ export function rejectMisspelledCommand(arg: string): void {
 
 /** Runs the `quorate ctl` commands that need the same Node version as a member. ctl.ts runs on import and reads process.argv itself. */
 async function runCtl(): Promise<Run> {
-	await import('./ctl.ts');
-	return () => {};
+	const { finished } = await import('./ctl.ts');
+	return () => finished;
 }

@@ -31,7 +31,7 @@ ignoreTlsVariable();
 
 // Exit quietly when the reader closes the pipe, as in `get --prefix '' | head`.
 process.stdout.on('error', () => process.exit(PIPE_CLOSED));
-void runCtl(argv, io, process.argv[2] === 'etcdctl' ? 'etcdctl' : undefined).then((code) => {
+export const finished: Promise<void> = runCtl(argv, io, process.argv[2] === 'etcdctl' ? 'etcdctl' : undefined).then((code) => {
 	// Prefer a natural exit, because process.exit deadlocks if a V8 compiler thread is waiting for a garbage collection. exitWith (exit.ts) is
 	// unsuitable here, because it would leave the calling script's pipes in non-blocking mode.
 	process.exitCode = code;

@@ -18,6 +18,7 @@ import { COMMANDS, rejectMisspelledCommand } from './commands.ts';
 import { printOrExit } from './fatal-exit.ts';
 import { setUpProcess } from './process-setup.ts';
 import { programArguments, programName } from './program-name.ts';
+import { markFinished } from './unfinished.ts';
 
 /** True if a join option is set, or if the member originally joined with a token. */
 function mayJoin({ config, settings }: Configured): boolean {
@@ -69,12 +70,13 @@ async function main(): Promise<void> {
 	const runCommand = await COMMANDS.get(process.argv[2] ?? '')?.();
 	if (runCommand !== undefined) {
 		await runCommand(process.argv.slice(3));
-		return;
+		return markFinished();
 	}
 	rejectMisspelledCommand(process.argv[2] ?? '');
 	const loaded = loadConfig(programArguments(), process.env, readConfigFile, hasData, programName() === 'etcd' ? 'etcd' : 'quorate');
 	if (loaded.kind !== 'serve') {
-		return printOrExit(loaded);
+		printOrExit(loaded);
+		return markFinished();
 	}
 	const given = programName() === 'etcd' ? becomeEtcd(loaded) : loaded;
 	// A member that cannot run must not use up its join token or be added to a cluster.

@@ -6,8 +6,10 @@ import { ignoreSignals } from '../runtime/process/ignored-signals.ts';
  */
 import { enableCompileCache } from './compile-cache.ts';
 import { expandHelpAndVersion, isCtlCommand, normalizeArguments } from './program-name.ts';
+import { failUnlessFinished } from './unfinished.ts';
 
 ignoreSignals();
+failUnlessFinished();
 normalizeArguments();
 expandHelpAndVersion();
 if (isCtlCommand(process.argv.slice(2))) {

@@ -10,8 +10,10 @@ import { COMPILE_CACHE, enableCompileCache } from './compile-cache.ts';
 import { startLibuvPool } from './libuv-pool.ts';
 import { hidePasswords } from './process-title.ts';
 import { PROXY_NAMES, programArguments, programName } from './program-name.ts';
+import { failUnlessFinished } from './unfinished.ts';
 
 ignoreSignals();
+failUnlessFinished();
 startLibuvPool();
 hidePasswords();
 // This command uses no TLS, and passes its environment on to the user's program.

@@ -20,6 +20,7 @@ import { setUpProcess } from './process-setup.ts';
 import { programArguments, withProgramName } from './program-name.ts';
 import { onStopSignals } from './stop-signals.ts';
 import { openServiceNotice } from './systemd/service-notice.ts';
+import { markFinished } from './unfinished.ts';
 
 const SEEDS = 2 ** 32;
 const GRPC_PROXY = {
@@ -49,7 +50,7 @@ async function run(served: ProxyCommand, serve: (flags: FlagValues, logger: Logg
 	const parsed = readArguments(served, programArguments().slice(1));
 	if (parsed.kind === 'help') {
 		process.stdout.write(withProgramName(parsed.text));
-		return;
+		return markFinished();
 	}
 	if (parsed.kind === 'error') {
 		return endWithCode(EXIT_CODES.bad_flag, parsed.line);

@@ -37,11 +37,11 @@ async function run(parsed: ParseResult, out: Output, io: ProcessIo): Promise<num
 	const { kind, path, args, argsBeforeDashes, flags } = parsed;
 	if (kind === 'help') {
 		out.write(helpOf(path));
-		// As in etcdctl, an unknown subcommand is not an error.
-		const hint = subcommandSuggestion(path, args[0] ?? '');
-		if (hint !== '') {
+		// etcdctl exits with 0 here, so a script with a misspelled `snapshot save` concludes that it has a backup.
+		if (args.length > 0 && !flags.isOn('help')) {
 			out.flush();
-			io.stderr.write(`Warning: unknown command "${args[0]}" for "${nameOf(path)}"${hint}\n`);
+			io.stderr.write(`Error: unknown command "${args[0]}" for "${nameOf(path)}"${subcommandSuggestion(path, args[0] ?? '')}\n`);
+			return EXIT.error;
 		}
 		return 0;
 	}

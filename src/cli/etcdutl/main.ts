@@ -11,6 +11,7 @@ import { useNativeChecksums } from '../../storage/fs/crc32.ts';
 import { writeLine } from '../fatal-exit.ts';
 import { setUpProcess } from '../process-setup.ts';
 import { programArguments } from '../program-name.ts';
+import { markFinished } from '../unfinished.ts';
 import { defrag } from './defrag.ts';
 import { hashKv } from './hash-kv.ts';
 import { restore, status } from './snapshot.ts';
@@ -128,6 +129,7 @@ async function main(): Promise<void> {
 		process.exitCode = error instanceof Failure ? error.exitCode : EXIT.error;
 	}
 	await out.end();
+	markFinished();
 }
 
 void main();

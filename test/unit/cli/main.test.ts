@@ -38,6 +38,30 @@ test('cli: help: mentions quorate ctl', (t) => {
 	assert.match(run(temporaryDirectory(t), ['--help']).out, /^ +quorate ctl COMMAND/m);
 });
 
+const LAUNCHER = join(MAIN, '../launcher.ts');
+/** A module hook that makes the import of a command's code wait forever, like any promise that nothing settles. */
+const stranding = (file: string): string =>
+	`data:text/javascript,${encodeURIComponent(`import { registerHooks } from 'node:module';
+	const stranded = { format: 'module', source: 'await new Promise(() => {});', shortCircuit: true };
+	registerHooks({ load: (url, context, next) => (url.endsWith('/src/${file}') ? stranded : next(url, context)) });`)}`;
+const STRANDED: readonly (readonly [string, string, ...string[]])[] = [
+	['cli/ctl.ts', LAUNCHER, 'ctl', 'version'],
+	['admin/ctl/doctor/diagnose.ts', LAUNCHER, 'doctor'],
+	['cli/pki.ts', MAIN, 'pki'],
+	['cli/etcdutl/main.ts', MAIN, 'etcdutl', 'version'],
+	['cli/proxy.ts', MAIN, 'grpc-proxy', 'start'],
+	['cli/early-threads.ts', MAIN, '--name=member'],
+];
+for (const [file, script, ...argv] of STRANDED) {
+	test(`cli: quorate ${argv.join(' ')} does not exit with 0 if it runs out of work before it has finished`, (t) => {
+		const { status, stderr } = spawnSync(process.execPath, ['--import', stranding(file), script, ...argv], {
+			cwd: temporaryDirectory(t),
+			encoding: 'utf8',
+		});
+		assert.deepEqual([status, stderr], [22, 'quorate: the command stopped before it had finished; this is a bug, so please report it\n']);
+	});
+}
+
 test('cli: bad flag: one line and exit code 2', (t) => {
 	assert.deepEqual(run(temporaryDirectory(t), ['--nope']), { code: 2, out: '', errors: 'quorate: unknown flag --nope: see quorate --help\n' });
 });
