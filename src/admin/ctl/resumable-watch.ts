@@ -1,6 +1,6 @@
 /** A watch that resumes at its last revision after a lost connection. It fails if the cluster was restored from a backup in the meantime. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { GRPC, isFromLearner, isStaleLogin, RpcError } from '../../clients/library/rpc-error.ts';
+import { DroppedError, GRPC, isFromLearner, isStaleLogin, RpcError } from '../../clients/library/rpc-error.ts';
 import { WatchPosition } from '../../clients/library/watch-position.ts';
 import { mvccpb, etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../protocol/etcdpb/long-id.ts';
@@ -27,12 +27,15 @@ export class ResumableWatch {
 	#stream: Stream<pb.WatchRequest.$Properties, pb.WatchResponse.$Shape> | null = null;
 	#ended = false;
 	#staleLogins = 0;
+	/** Until the server has responded once, dropped connections are retried only up to this time. The server may be refusing this client. */
+	#givesUpAt: number;
 
 	/** `lost` is called once per outage. */
 	constructor(session: Session, { followsRead = false, ...request }: WatchRequest, lost: (error: RpcError) => void = () => {}) {
 		this.#session = session;
 		this.#request = request;
 		this.#onDisconnect = lost;
+		this.#givesUpAt = followsRead ? Number.POSITIVE_INFINITY : performance.now() + session.commandMs;
 		this.#position = new WatchPosition({ from: Number(request.start_revision ?? 0) || null, followsRead });
 	}
 
@@ -47,6 +50,7 @@ export class ResumableWatch {
 				}
 				this.#stream.send({ create_request: this.#nextRequest() });
 				for await (const response of this.#stream.responses) {
+					this.#givesUpAt = Number.POSITIVE_INFINITY;
 					const { canceled, compact_revision: compacted } = response.message;
 					if ((await this.#maybeReauthenticate(response)) || (canceled && this.#position.passesCompaction(Number(compacted ?? 0)))) {
 						this.#stream.cancel();
@@ -133,6 +137,9 @@ export class ResumableWatch {
 
 	/** A learner rejects watches. Retry if there are other endpoints, because one of them may be a voter that is temporarily down. */
 	async #isRetryable(error: RpcError): Promise<boolean> {
+		if (error instanceof DroppedError && performance.now() >= this.#givesUpAt) {
+			return false;
+		}
 		return error.code === GRPC.unavailable || (isFromLearner(error) && (await this.#session.endpoints()).length > 1);
 	}
 }

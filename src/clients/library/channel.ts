@@ -76,7 +76,7 @@ export class Channel {
 		const open = (): Promise<Call> =>
 			this.#attempt(options, attempts, async (connection, withToken) => {
 				const call = connection.stream(path, withToken);
-				return { ...call, messages: this.#watched(call.messages, connection) };
+				return { ...call, messages: this.#watched(call.messages, connection, options.timeoutMs) };
 			});
 		return new ReplayedCall(await open(), (error) => (mayRetry(error, attempts) ? open() : Promise.reject(error)));
 	}
@@ -124,11 +124,11 @@ export class Channel {
 		}
 	}
 
-	async *#watched(messages: AsyncIterable<Uint8Array>, connection: Connection): AsyncGenerator<Uint8Array, void, undefined> {
+	async *#watched(messages: AsyncIterable<Uint8Array>, connection: Connection, timeoutMs = 0): AsyncGenerator<Uint8Array, void, undefined> {
 		try {
 			yield* messages;
 		} catch (error) {
-			this.#noteFailure(error, connection);
+			this.#noteFailure(error, connection, timeoutMs);
 			throw error;
 		}
 	}

@@ -2,20 +2,14 @@
  * gRPC calls over one HTTP/2 connection to one endpoint. Failover, retries and authentication are in channel.ts. If the connection is lost, all of
  * its calls fail. It never reconnects.
  */
-import {
-	type ClientHttp2Session,
-	type ClientHttp2Stream,
-	connect,
-	constants,
-	type IncomingHttpHeaders,
-	type SecureClientSessionOptions,
-} from 'node:http2';
-import { connect as connectPlain, isIP } from 'node:net';
-import type { ConnectionOptions, TLSSocket } from 'node:tls';
+import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants, type IncomingHttpHeaders } from 'node:http2';
+import { connect as connectPlain, isIP, type Socket } from 'node:net';
+import type { ConnectionOptions } from 'node:tls';
 import { dialTls } from '../../net/trust/dial.ts';
 import { DETAILS_TRAILER, decodeAdvice } from '../../protocol/etcdpb/status-details.ts';
 import { anySignal } from './any-signal.ts';
-import { GRPC, type Outcome, outcomeOfHttpStatus, RpcError } from './rpc-error.ts';
+import { explainRefusal } from './refusal.ts';
+import { DroppedError, GRPC, type Outcome, outcomeOfHttpStatus, RpcError } from './rpc-error.ts';
 
 export interface CallOptions {
 	/** Cancels the call, on both the client and the server. */
@@ -50,6 +44,7 @@ const PING_TIMEOUT_MILLISECONDS = 2_000;
 const WINDOW_BYTES = 4 * 2 ** 20;
 /** Node's maxSessionMemory. Above it, Node drops responses and rejects calls. Buffered requests alone can exceed the default of 10 MB. */
 const SESSION_MEGABYTES_MAX = 1_000;
+const HTTP_PORT = 80;
 const HTTPS_PORT = 443;
 const HEALTH_CHECK = '/grpc.health.v1.Health/Check';
 const SOLICIT_AFTER_MILLISECONDS = 100;
@@ -58,6 +53,7 @@ export class Connection {
 	readonly endpoint: string;
 	readonly #session: ClientHttp2Session;
 	readonly #detectsHangs: boolean;
+	readonly #tls: ConnectionOptions;
 	#calls = 0;
 	readonly #opening: Promise<void>;
 	#isReady = false;
@@ -71,10 +67,21 @@ export class Connection {
 	 */
 	constructor(endpoint: string, tls: ConnectionOptions, connectMs: number, { detectsHangs = true } = {}) {
 		this.#detectsHangs = detectsHangs;
+		this.#tls = tls;
 		this.endpoint = endpoint;
+		const socket = dial(endpoint, tls);
 		const settings = { initialWindowSize: WINDOW_BYTES, enablePush: false };
-		this.#session = connect(authorityOf(endpoint), { ...tls, settings, maxSessionMemory: SESSION_MEGABYTES_MAX, ...socketOf(endpoint, tls) });
-		const connectTimer = setTimeout(() => this.#session.destroy(new Error(`no response within ${connectMs} ms`)), connectMs);
+		this.#session = connect(authorityOf(endpoint), { settings, maxSessionMemory: SESSION_MEGABYTES_MAX, createConnection: () => socket });
+		// The end of the connection is taken from the socket. A session that fails during a write emits neither `error` nor `close`, and leaves its
+		// socket open. That happens with TLS 1.3, where the refusal of a certificate arrives after the handshake.
+		const fail = (error: Error): void => {
+			this.#failure ??= error;
+			this.#session.destroy(error);
+			socket.destroy();
+		};
+		socket.on('error', fail);
+		this.#session.on('error', fail);
+		const connectTimer = setTimeout(() => fail(new Error(`no response within ${connectMs} ms`)), connectMs);
 		this.#opening = new Promise((resolve) => {
 			this.#session.once(detectsHangs ? 'remoteSettings' : 'connect', () => {
 				this.#isReady = true;
@@ -82,14 +89,11 @@ export class Connection {
 				this.#session.setLocalWindowSize(WINDOW_BYTES);
 				resolve();
 			});
-			this.#session.once('close', () => {
+			socket.once('close', () => {
 				clearTimeout(connectTimer);
 				clearInterval(this.#pings);
 				resolve();
 			});
-		});
-		this.#session.on('error', (error) => {
-			this.#failure = error;
 		});
 	}
 
@@ -102,12 +106,10 @@ export class Connection {
 			await Promise.race([this.#opening, endOf(signal, timeoutMs)]);
 		}
 		if (!this.#isReady) {
-			const wanted = this.endpoint.startsWith('https:') ? 'a client certificate' : 'TLS';
-			const why =
-				this.#failure === null || isReset(this.#failure)
-					? `the connection closed before the server responded; it may require ${wanted}`
-					: textOf(this.#failure);
-			throw new RpcError(GRPC.unavailable, `${this.endpoint}: ${why}`, 'unsent');
+			const refusal = explainRefusal(this.endpoint, this.#tls, this.#failure);
+			throw refusal === null
+				? new RpcError(GRPC.unavailable, `${this.endpoint}: ${textOf(this.#failure)}`, 'unsent')
+				: new DroppedError(`${this.endpoint}: ${refusal}`, 'unsent');
 		}
 	}
 
@@ -278,9 +280,9 @@ interface Opened {
 	readonly cancel: () => void;
 }
 
-/** Returns true if the connection was reset, which happens when the server closes it without reading all data. */
-function isReset(failure: Error): boolean {
-	return 'code' in failure && (failure.code === 'ECONNRESET' || failure.code === 'EPIPE');
+/** Node reports this to the reader of any stream that is destroyed before its end. */
+function isPrematureClose(error: Error): boolean {
+	return 'code' in error && error.code === 'ERR_STREAM_PREMATURE_CLOSE';
 }
 
 function callHeaders(path: string, timeoutMs: number | undefined): Readonly<Record<string, string>> {
@@ -341,8 +343,8 @@ class CallEnd {
 		}
 		const outcome: Outcome = code === constants.NGHTTP2_REFUSED_STREAM ? 'unsent' : 'unknown';
 		const error = this.#failure() ?? this.error;
-		const why = error === null ? 'the connection closed before the response arrived' : textOf(error);
-		throw new RpcError(GRPC.unavailable, `${this.#endpoint}: ${why}`, outcome);
+		const closed = `the connection closed before the response ${this.#http === 0 ? 'arrived' : 'was complete'}`;
+		throw new DroppedError(`${this.#endpoint}: ${error === null || isPrematureClose(error) ? closed : textOf(error)}`, outcome);
 	}
 }
 
@@ -369,12 +371,19 @@ async function* messagesOf({ stream, closed, ending }: Opened, isRaw: boolean): 
 	}
 	await closed;
 	ending.throwIfFailed(stream.rstCode ?? 0);
+	if (!parts.isEmpty) {
+		throw new RpcError(GRPC.internal, 'the response ended in the middle of a message');
+	}
 }
 
 /** Reassembles gRPC messages from received chunks. Each byte is copied once, however many chunks a message spans. */
 class MessageReader {
 	#parts: Buffer[] = [];
 	#bytes = 0;
+
+	get isEmpty(): boolean {
+		return this.#bytes === 0;
+	}
 
 	add(part: Buffer): void {
 		this.#parts.push(part);
@@ -453,17 +462,16 @@ function authorityOf(endpoint: string): string {
 	return scheme === undefined ? endpoint : `${scheme.toLowerCase() === 'unixs' ? 'https' : 'http'}://localhost`;
 }
 
-function socketOf(endpoint: string, tls: ConnectionOptions): Pick<SecureClientSessionOptions, 'createConnection'> {
+function dial(endpoint: string, tls: ConnectionOptions): Socket {
 	const [, scheme, path = ''] = SOCKET.exec(endpoint) ?? [];
-	if (scheme === undefined) {
-		return /^https:/i.test(endpoint) ? { createConnection: (url) => dialHttps(url, tls) } : {};
+	if (scheme !== undefined) {
+		return scheme.toLowerCase() === 'unixs' ? dialTls({ ...tls, path, servername: 'localhost', ALPNProtocols: ['h2'] }) : connectPlain(path);
 	}
-	const isSecure = scheme.toLowerCase() === 'unixs';
-	return { createConnection: () => (isSecure ? dialTls({ ...tls, path, servername: 'localhost', ALPNProtocols: ['h2'] }) : connectPlain(path)) };
-}
-
-function dialHttps({ hostname, port }: URL, tls: ConnectionOptions): TLSSocket {
+	const { protocol, hostname, port } = new URL(endpoint);
 	const host = hostname.replace(/^\[(.*)\]$/, '$1');
+	if (protocol !== 'https:') {
+		return connectPlain({ host, port: port === '' ? HTTP_PORT : Number(port) });
+	}
 	const servername = tls.servername ?? (isIP(host) === 0 ? host : '');
 	return dialTls({ host, port: port === '' ? HTTPS_PORT : Number(port), ...tls, servername, ALPNProtocols: ['h2'] });
 }

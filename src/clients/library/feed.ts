@@ -42,6 +42,8 @@ export async function* feedOf(transport: Transport, options: FeedOptions): Async
 	const backoff = new Backoff();
 	const position = new WatchPosition(options);
 	let isEstablished = false;
+	/** The error of the last attempt that the timeout did not end. */
+	let why = '';
 	for (let isFirst = true; !signal.aborted; isFirst = false) {
 		const began = performance.now();
 		let isHealthy = false;
@@ -77,8 +79,9 @@ export async function* feedOf(transport: Transport, options: FeedOptions): Async
 			if (!isRetryable(error)) {
 				throw error;
 			}
+			why = attempt.signal.aborted && why !== '' ? why : (error as Error).message;
 			if (!isEstablished && performance.now() >= firstEnd) {
-				throw new RpcError(GRPC.deadlineExceeded, `the watch was not established within ${firstMs} ms: ${(error as Error).message}`, 'refused');
+				throw new RpcError(GRPC.deadlineExceeded, `the watch was not established within ${firstMs} ms: ${why}`, 'refused');
 			}
 		} finally {
 			clearTimeout(timer);

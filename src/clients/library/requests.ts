@@ -2,7 +2,7 @@
 
 import { Backoff, wait } from './backoff.ts';
 import { UnknownOutcomeError } from './errors.ts';
-import { GRPC, isTemporary, RpcError } from './rpc-error.ts';
+import { DroppedError, GRPC, isTemporary, RpcError } from './rpc-error.ts';
 import type { Scope } from './scope.ts';
 import type { Transport } from './transport.ts';
 import type { Method, Methods } from './wire.ts';
@@ -27,6 +27,7 @@ export const TIMER_MILLISECONDS_MAX = 2 ** 31 - 1;
 export class Requests {
 	readonly #transport: Transport;
 	readonly #timeoutMs: number;
+	#hasSucceeded = false;
 
 	constructor(transport: Transport, timeoutMs: number) {
 		this.#transport = transport;
@@ -65,23 +66,28 @@ export class Requests {
 		mayRetry: (error: RpcError) => boolean,
 	): Promise<Methods[M]['response']> {
 		signal?.throwIfAborted();
-		const end = performance.now() + checkedTimeout(timeoutMs);
+		const began = performance.now();
+		const end = began + checkedTimeout(timeoutMs);
 		const backoff = new Backoff();
 		/** The previous attempt's error message, which is included in the timeout error. */
 		let why = '';
 		for (;;) {
 			const left = end - performance.now();
 			try {
-				return await this.#transport.call(method, request, {
+				const response = await this.#transport.call(method, request, {
 					...(signal === undefined ? {} : { signal }),
 					...(left > TIMER_MILLISECONDS_MAX ? {} : { timeoutMs: Math.max(1, left) }),
 				});
+				this.#hasSucceeded = true;
+				return response;
 			} catch (error) {
 				if (!(error instanceof RpcError) || signal?.aborted) {
 					throw error;
 				}
 				const isTimedOut = error.code === GRPC.deadlineExceeded && why !== '';
-				if (!isTimedOut && !mayRetry(error)) {
+				// A request without a timeout, as for a lock, must not wait forever for a server that has never let this client in.
+				const isShutOut = end === Number.POSITIVE_INFINITY && !this.#hasSucceeded && error instanceof DroppedError;
+				if ((!isTimedOut && !mayRetry(error)) || (isShutOut && performance.now() - began >= this.#timeoutMs)) {
 					throw error;
 				}
 				why = isTimedOut ? why : error.message;

@@ -69,6 +69,13 @@ export class RpcError extends Error {
 	}
 }
 
+/** The server accepted the connection, and then closed it or the call without a result, for example because it refused the client's certificate. */
+export class DroppedError extends RpcError {
+	constructor(message: string, outcome: Outcome) {
+		super(GRPC.unavailable, message, outcome);
+	}
+}
+
 /** An applied write counts as `unknown`, because that is the outcome that programs check before they retry. */
 function outcomeOf(code: number, message: string): Outcome {
 	const listed = outcomeOfText(message);

@@ -3,7 +3,9 @@
 import type { Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
+import type { ConnectionOptions } from 'node:tls';
 import { reasonOf } from '../../../base/reason.ts';
+import { explainRefusal } from '../../../clients/library/refusal.ts';
 import { type HttpResponse, type Page, readPage, sendRequest } from '../../../net/http1/client.ts';
 import type { ClusterEvent, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { awaitReports } from '../../doctor/cluster/reports.ts';
@@ -73,10 +75,19 @@ export async function requestMember(session: Session, request: MemberRequest): P
 			if (error instanceof Failure) {
 				throw error;
 			}
-			problems.push(`${endpoint}: ${reasonOf(error)}`);
+			problems.push(`${endpoint}: ${problemOf(error, endpoint, (await session.connection()).tls ?? {})}`);
 		}
 	}
 	throw new Failure(EXIT.badConnection, problems.join('; '));
+}
+
+function problemOf(error: unknown, endpoint: string, tls: ConnectionOptions): string {
+	const reason = reasonOf(error);
+	if (!endpoint.startsWith('https:') || !(error instanceof Error)) {
+		return reason;
+	}
+	// The doctor recognizes a closed connection by these words.
+	return /hang up|ECONNRESET/.test(reason) ? `${reason} (${explainRefusal(endpoint, tls, null)})` : (explainRefusal(endpoint, tls, error) ?? reason);
 }
 
 export async function memberJson<T>(session: Session, request: MemberRequest): Promise<T> {
