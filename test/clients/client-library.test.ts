@@ -128,6 +128,17 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
 		assert.notEqual(one?.number, two?.number);
 		await Promise.all([one?.release(), two?.release()]);
 	},
+	'a lock and a leadership report the deletion of their key, but not their release': async (client, name) => {
+		const released = await client.lock(`${name}-released`);
+		const holders = [await client.lock(`${name}-lock`), await client.campaign(`${name}-election`, 'one')];
+		await released.release();
+		for (const { key, signal } of holders) {
+			await client.delete(key);
+			await eventually(() => signal.aborted, { what: `the loss of ${key}` });
+			assert.match(String(signal.reason), /^LeaseLostError: .* was deleted$/);
+		}
+		assert.equal(released.signal.aborted, false);
+	},
 	'observers of an election see every leader': async (client, name) => {
 		const leaders = client.leaders(name);
 		assert.equal((await leaders.next()).value, null);

@@ -2,6 +2,7 @@
  * Tests `quorate ctl` as a real process: commands that wait for changes or signals, run other commands, read interactive input or lose their server.
  */
 // Tier: extended
+// Needs: linux
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -9,9 +10,12 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { orNull } from '../../src/base/reason.ts';
 import { makeTempDirectory, trackChild } from '../support/cleanup.ts';
+import { eventually } from '../support/eventually.ts';
 import { type Member, startMember } from '../support/members/member.ts';
 import { freePort } from '../support/network/free-ports.ts';
+import { Relay } from '../support/network/relay.ts';
 import { cleanEnvironment, type RunResult, run } from '../support/processes/run.ts';
 import { ctlInProcess } from './ctl/transcript.ts';
 
@@ -70,12 +74,31 @@ class CtlProcess {
 		return this.stdout.split('\n').slice(0, count);
 	}
 
+	/** Resolves with the exit code, once the process has exited and printed its error. */
+	async failure(): Promise<number | null> {
+		await eventually(() => this.child.exitCode !== null && this.stderr.endsWith('\n'), { what: 'the command to fail' });
+		return this.child.exitCode;
+	}
+
 	async end(signal: NodeJS.Signals): Promise<number | NodeJS.Signals> {
 		const exited = once(this.child, 'exit');
 		this.child.kill(signal);
 		const [code, by] = await exited;
 		return code ?? by;
 	}
+}
+
+/**
+ * Holds a lock with a shell that has a child, a child that ignores SIGTERM, and an orphan. Returns the lock's key, and a function that returns those of
+ * the four processes that still run.
+ */
+async function lockWithChildren(flags: readonly string[]) {
+	const script = `echo $ETCD_LOCK_KEY; echo $$; sleep 600 & echo $!; (sleep 600 & echo $!); sh -c 'trap "" TERM; echo $$; exec sleep 600' & wait`;
+	const holder = new CtlProcess(['lock', ...flags, '--', 'sh', '-c', script]);
+	const [key = '', ...pids] = await holder.lines(5);
+	const running = () => pids.filter((pid) => /\) [^Z]/.test(orNull(() => readFileSync(`/proc/${pid}/stat`, 'utf8')) ?? ''));
+	after(() => running().map((pid) => process.kill(Number(pid), 'SIGKILL')));
+	return { holder, key, running };
 }
 
 describe('clients: quorate ctl: processes', WITHIN, () => {
@@ -131,6 +154,85 @@ describe('clients: quorate ctl: processes', WITHIN, () => {
 	test('lock exits with the exit code of its command', async () => {
 		const { code, stderr } = await ctl(['lock', 'codes', '--', 'sh', '-c', 'exit 7']);
 		assert.deepEqual([code, stderr], [7, 'Error: exit status 7\n']);
+	});
+
+	const losses = {
+		'its lease is revoked': (key: string) => prepare('lease', 'revoke', key.split('/')[1] ?? ''),
+		'its key is deleted': (key: string) => prepare('del', key),
+	};
+	for (const [i, [cause, lose]] of Object.entries(losses).entries()) {
+		test(`lock ends its command and all descendants, and fails, if ${cause}`, async () => {
+			const { holder, key, running } = await lockWithChildren([`lost-${i}`]);
+			await lose(key);
+			assert.deepEqual([await holder.failure(), running()], [1, []]);
+			assert.match(holder.stderr, /^Error: lost-.* was lost, because its .*; sh was ended\n$/);
+		});
+
+		test(`elect fails if ${cause}`, async () => {
+			const leader = new CtlProcess(['elect', `deposed-${i}`, 'one']);
+			await lose((await leader.lines(1))[0] ?? '');
+			assert.equal(await leader.failure(), 1);
+		});
+	}
+
+	test('a lock holder that is cut off ends its command before the next holder starts', async (t) => {
+		const relay = await Relay.open(member.clientUrl);
+		t.after(() => relay.close());
+		const { holder, running } = await lockWithChildren(['cut', '--ttl=5', `--endpoints=${relay.url}`]);
+		relay.freeze();
+		await prepare('lock', 'cut', 'true');
+		assert.deepEqual([running(), await holder.failure()], [[], 1]);
+		assert.match(holder.stderr, /its lease could not be renewed in time/);
+	});
+
+	test('a lock is kept if the first of two endpoints hangs', async (t) => {
+		const relay = await Relay.open(member.clientUrl);
+		t.after(() => relay.close());
+		const holder = new CtlProcess([
+			'lock',
+			'kept',
+			'--ttl=6',
+			`--endpoints=${relay.url},${member.clientUrl}`,
+			'--',
+			'sh',
+			'-c',
+			'echo began; sleep 7',
+		]);
+		await holder.lines(1);
+		relay.freeze();
+		assert.deepEqual([(await once(holder.child, 'exit'))[0], holder.stderr], [0, '']);
+	});
+
+	test('after SIGTERM, lock ends all descendants before it releases the lock', async () => {
+		const { holder, running } = await lockWithChildren(['stopped', '--ttl=3']);
+		holder.child.kill('SIGTERM');
+		await prepare('lock', 'stopped', 'true');
+		assert.deepEqual(running(), []);
+	});
+
+	test('the command and its descendants end if lock is killed', async () => {
+		const { holder, running } = await lockWithChildren(['killed']);
+		await holder.end('SIGKILL');
+		await eventually(() => running().length === 0, { what: 'the end of the processes' });
+	});
+
+	test('a command that succeeds may leave a process running', async () => {
+		const { code, stdout } = await ctl(['lock', 'daemon', '--', 'sh', '-c', 'sleep 600 >/dev/null 2>&1 & echo $!']);
+		await prepare('lock', 'daemon', 'sleep', '1');
+		assert.match(readFileSync(`/proc/${Number(stdout)}/stat`, 'utf8'), /\) S/);
+		process.kill(Number(stdout));
+		assert.equal(code, 0);
+	});
+
+	test('the command of a nested lock gets the key of the inner lock', async () => {
+		const { stdout } = await ctl(['lock', 'inner', 'printenv', 'ETCD_LOCK_KEY'], { env: { ETCD_LOCK_KEY: 'outer/1' } });
+		assert.match(stdout, /^inner\//);
+	});
+
+	test('a misspelled subcommand fails', async () => {
+		const { code, stderr } = await ctlInProcess(['snapshot', 'svae', 'b.db'], '');
+		assert.equal(code, 1);
+		assert.match(stderr, /^Error: unknown command "svae" for "quorate ctl snapshot"/);
 	});
 
 	test('an election observer sees the leader and then its successor', async () => {

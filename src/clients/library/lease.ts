@@ -68,6 +68,11 @@ export class Lease implements AsyncDisposable {
 		await this.revoke();
 	}
 
+	/** Stops the renewals and aborts `signal` once `check` returns a cause. `check` receives a signal that aborts when the lease ends. */
+	static loseWhen(lease: Lease, check: (ended: AbortSignal) => Promise<string>): void {
+		void check(lease.#span.signal).then((why) => lease.#lose(why));
+	}
+
 	async #keepAlive(): Promise<void> {
 		const { signal } = this.#span;
 		const everyMs = Math.min(TIMER_MILLISECONDS_MAX, this.ttlSeconds * 1_000 * RENEW_AFTER);

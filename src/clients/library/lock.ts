@@ -4,6 +4,7 @@
  */
 
 import { must } from '../../base/assert.ts';
+import { wait } from './backoff.ts';
 import { CompactedError, LeaseLostError } from './errors.ts';
 import { feedOf } from './feed.ts';
 import type { Value } from './keys.ts';
@@ -22,6 +23,9 @@ export interface LockOptions {
 }
 
 const TTL_SECONDS = 10;
+/** A lock that is held for less time than this opens no watch on its key. */
+const WATCH_AFTER_MILLISECONDS = 100;
+const REWATCH_MILLISECONDS = 1_000;
 
 export class Lock implements AsyncDisposable {
 	readonly name: string;
@@ -115,6 +119,8 @@ async function contend(
 			lease.signal.addEventListener('abort', () => span.end());
 			const ownership = await waitForOwnership(ports, { name, value, lease, options: limits, shouldWait });
 			if (ownership !== null) {
+				const key = keyOf(name, lease);
+				Lease.loseWhen(lease, (signal) => untilKeyIsGone(ports, key, signal).then(() => `its key ${key} was deleted`));
 				return { lease, ownership };
 			}
 			await lease.revoke();
@@ -185,6 +191,26 @@ async function findPredecessor(
 	}
 	const next = others?.response_range?.kvs?.[0];
 	return { before: next === undefined ? null : bytesOf(next.key), revision: numberOf(response.header?.revision) };
+}
+
+/** Resolves once the key no longer exists, or `signal` aborts. A deleted key passes the lock on, although its lease is still renewed. */
+async function untilKeyIsGone({ requests, transport }: ClientPorts, key: string, signal: AbortSignal): Promise<void> {
+	for (let pause = WATCH_AFTER_MILLISECONDS; !signal.aborted; ) {
+		try {
+			await wait(pause, signal);
+			const request = requestOf(key, { keysOnly: true });
+			const { kvs, header } = await requests.repeatable('KV/Range', request, { signal });
+			const entry = kvs?.[0];
+			if (entry === undefined) {
+				return;
+			}
+			await untilDeleted(transport, bytesOf(entry.key), numberOf(header?.revision), signal);
+			pause = 0;
+		} catch {
+			// An error does not show that the key is gone. If the cluster is unreachable, the lease's own deadline applies.
+			pause = REWATCH_MILLISECONDS;
+		}
+	}
 }
 
 async function untilDeleted(transport: Transport, key: Uint8Array, revision: number, signal: AbortSignal): Promise<void> {

@@ -6,8 +6,9 @@ import { showRange } from '../kv/get.ts';
 import { prefixRange } from '../kv/range.ts';
 import { KV } from '../methods.ts';
 import { isDeletion } from '../resumable-watch.ts';
+import { hold } from './lock.ts';
 import { acquire, waitForEvent } from './ownership.ts';
-import { aborted, untilSignal } from './signals.ts';
+import { untilSignal } from './signals.ts';
 
 const { SortOrder, SortTarget } = pb.RangeRequest;
 const TTL_SECONDS = 60;
@@ -33,13 +34,7 @@ export async function elect(context: Context): Promise<void> {
 async function campaign(context: Context, name: string, value: string): Promise<void> {
 	const stop = untilSignal();
 	const ownership = await acquire(context.session, { name, value, ttlSeconds: TTL_SECONDS }, stop);
-	showRange(context, await context.session.call(KV.range, { key: ownership.key }));
-	context.out.flush();
-	await aborted(stop, ownership.lost);
-	if (ownership.lost.aborted) {
-		throw new Failure(EXIT.error, 'elect: session expired');
-	}
-	await ownership.release();
+	await hold(context, ownership, stop);
 }
 
 /** Prints the leader and its value whenever either changes. Rapid changes may be skipped, but the latest state is always printed. */

@@ -4,11 +4,15 @@
  * if it loses its lease while waiting. The client library's Lock, in contrast, rejoins the queue.
  */
 import type Long from 'long';
+import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { timerBound } from '../../../base/timer-bound.ts';
 import { anySignal } from '../../../clients/library/any-signal.ts';
+import { wait } from '../../../clients/library/backoff.ts';
 import { type mvccpb, etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { hexFromLong, longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import { EXIT, Failure } from '../command.ts';
-import { renewals } from '../keep-alive.ts';
+import { renew } from '../keep-alive.ts';
 import { prefixRange } from '../kv/range.ts';
 import { KV, LEASE } from '../methods.ts';
 import { rawBytes } from '../raw-text.ts';
@@ -19,7 +23,9 @@ export interface Ownership {
 	readonly key: Buffer;
 	/** The revision at which ownership was acquired. */
 	readonly revision: Long;
-	/** Aborted when the lease is lost. From then on another client may be the owner. */
+	/** The TTL that the server granted. */
+	readonly ttlMs: number;
+	/** Aborted when the key is deleted, or a fifth of the TTL before the lease may expire. The reason is a text. */
 	readonly lost: AbortSignal;
 	/** Revokes the lease, which passes ownership to the next contender. */
 	readonly release: () => Promise<void>;
@@ -31,15 +37,30 @@ export interface AcquireOptions {
 	readonly ttlSeconds: number;
 }
 
+interface GrantedLease {
+	readonly id: Long;
+	readonly ttlMs: number;
+	/** The time of the request, on the performance.now() clock. */
+	readonly sentAt: number;
+}
+
 const { SortOrder, SortTarget } = pb.RangeRequest;
+/** Fractions of the TTL. The time after LOST_AFTER is left for the owner to stop. */
+const RENEW_AFTER = 1 / 5;
+const LOST_AFTER = 4 / 5;
+const RETRY_MILLISECONDS = 100;
+const ATTEMPT_MILLISECONDS_MIN = 1_000;
+const REWATCH_MILLISECONDS = 1_000;
 
 /** Joins the queue and resolves once this client is the owner. */
 export async function acquire(session: Session, { name, value, ttlSeconds }: AcquireOptions, stop: AbortSignal): Promise<Ownership> {
-	const { message: lease } = await session.call(LEASE.grant, { TTL: longFromNumber(ttlSeconds) });
-	const id = lease.ID ?? longFromNumber(0);
+	const lease = await grant(session, ttlSeconds);
+	const { id, ttlMs } = lease;
 	const released = new AbortController();
 	const lost = new AbortController();
-	void keepAlive(session, id, released.signal).then(() => released.signal.aborted || lost.abort());
+	const ended = anySignal([released.signal, lost.signal]);
+	const lose = (why: string): void => void (ended.aborted || lost.abort(why));
+	void keepAlive(session, lease, ended, lose);
 	const release = async (): Promise<void> => {
 		released.abort();
 		await session.call(LEASE.revoke, { ID: id });
@@ -54,7 +75,7 @@ export async function acquire(session: Session, { name, value, ttlSeconds }: Acq
 		const mayBeDeleted = !either.aborted && revision?.greaterThan(own) === true;
 		const isDeleted = mayBeDeleted && ((await session.call(KV.range, { key })).message.kvs ?? []).length === 0;
 		if (lost.signal.aborted) {
-			throw new Failure(EXIT.error, 'the lease expired while waiting for the lock or election');
+			throw new Failure(EXIT.error, `the place in the queue of ${name} was lost: ${lost.signal.reason}`);
 		}
 		if (stop.aborted) {
 			throw new Failure(EXIT.error, 'context canceled');
@@ -62,20 +83,72 @@ export async function acquire(session: Session, { name, value, ttlSeconds }: Acq
 		if (isDeleted) {
 			throw new Failure(EXIT.error, 'the key was deleted while waiting for the lock or election');
 		}
-		return { key, revision: revision ?? own, lost: lost.signal, release };
+		void untilDeleted(session, key, revision ?? own, ended).then(() => lose('its key was deleted'));
+		return { key, revision: revision ?? own, ttlMs, lost: lost.signal, release };
 	} catch (error) {
 		await release().catch(() => {});
 		throw error;
 	}
 }
 
-async function keepAlive(session: Session, id: Long, released: AbortSignal): Promise<void> {
-	try {
-		for await (const _ of renewals(session, id, released)) {
-			// Each renewal extends the lease by one TTL.
+async function grant(session: Session, ttlSeconds: number): Promise<GrantedLease> {
+	const sentAt = performance.now();
+	const { message } = await session.call(LEASE.grant, { TTL: longFromNumber(ttlSeconds) });
+	const lease = { id: message.ID ?? longFromNumber(0), ttlMs: Number(message.TTL ?? 0) * MILLISECONDS_PER_SECOND, sentAt };
+	const now = performance.now();
+	if (now - sentAt < lease.ttlMs * RENEW_AFTER) {
+		return lease;
+	}
+	// The call has waited for a password or a server, so it does not show when the TTL began. If the lease has expired, the put of the key fails.
+	return renew(session, lease.id).then(() => ({ ...lease, sentAt: now }));
+}
+
+/** Renews the lease until `ended` aborts. Retries after any error, because the lease is safe until its deadline. */
+async function keepAlive(session: Session, { id, ttlMs, sentAt }: GrantedLease, ended: AbortSignal, lose: (why: string) => void): Promise<void> {
+	let problem = 'no response';
+	let deadline = 0;
+	let timer: NodeJS.Timeout | undefined;
+	// The server starts the TTL no earlier than the request was sent.
+	const extendFrom = (time: number): void => {
+		deadline = time + ttlMs * LOST_AFTER;
+		clearTimeout(timer);
+		timer = setTimeout(() => lose(`its lease could not be renewed in time (${problem})`), timerBound(deadline - performance.now())).unref();
+	};
+	const hasOthers = (await session.endpoints()).length > 1;
+	let renewedAt = sentAt;
+	extendFrom(sentAt);
+	while (!ended.aborted) {
+		await wait(timerBound(Math.max(RETRY_MILLISECONDS, renewedAt + ttlMs * RENEW_AFTER - performance.now())), ended).catch(() => {});
+		const now = performance.now();
+		// A hung member must leave time to try the next one.
+		const timeoutMs = Math.max(ATTEMPT_MILLISECONDS_MIN, (deadline - now) / (hasOthers ? 3 : 1));
+		try {
+			ended.throwIfAborted();
+			const { message } = await renew(session, id, timerBound(timeoutMs));
+			if (Number(message.TTL ?? 0) <= 0) {
+				lose('its lease has expired or was revoked');
+			}
+			renewedAt = now;
+			extendFrom(now);
+		} catch (error) {
+			problem = reasonOf(error);
 		}
-	} catch {
-		// The lease could not be renewed in time, so it must be considered lost.
+	}
+	clearTimeout(timer);
+}
+
+/** Resolves once the key no longer exists, or `signal` aborts. The key existed at `revision`. */
+async function untilDeleted(session: Session, key: Buffer, revision: Long, signal: AbortSignal): Promise<void> {
+	let from = revision.add(1);
+	while (!signal.aborted) {
+		// The watch also ends after a compaction or a restore, so only a read decides.
+		await waitForEvent(session, { key, from }, { signal, until: isDeletion }).catch(() => {});
+		const read = signal.aborted ? null : await session.call(KV.range, { key }).catch(() => null);
+		if (read !== null && (read.message.kvs ?? []).length === 0) {
+			return;
+		}
+		from = read?.message.header?.revision?.add(1) ?? from;
+		await wait(REWATCH_MILLISECONDS, signal).catch(() => {});
 	}
 }
 
