@@ -1,8 +1,9 @@
-/** The driver's work after the cutover: revokes the roles on the source, and protects the leases until they expire there or the source stops. */
+/** The driver's work after the cutover: keeps the source fenced, revokes its roles, and protects the leases until they expire there or the source stops. */
 import { CODES } from '../../base/error-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { Migration } from '../../state/migration/record.ts';
 import { revokeRoles } from './access.ts';
+import { clearFences, raiseFence } from './fence.ts';
 import { LeaseGuard } from './lease-guard.ts';
 import { LocalError, type LocalStore } from './local-store.ts';
 import type { Session } from './session.ts';
@@ -19,6 +20,7 @@ export class Retirement {
 	readonly guard: LeaseGuard;
 	/** Since when each endpoint has refused connections, or has belonged to another cluster. */
 	readonly #stoppedSince = new Map<string, number>();
+	#hasSeenFence = false;
 
 	constructor(local: LocalStore) {
 		this.guard = new LeaseGuard(local);
@@ -62,9 +64,10 @@ export class Retirement {
 		this.#stoppedSince.clear();
 		await revokeRoles(session);
 		for (;;) {
+			await this.#keepFenced(session);
 			const revision = await this.guard.poll(source);
 			if (revision > last) {
-				session.logger.log('error', 'migration: etcd accepts writes again, and they are not copied; stop etcd now', { 'etcd-revision': revision });
+				session.logger.log('error', 'migration: etcd has accepted writes that are not copied; stop etcd now', { 'etcd-revision': revision });
 			}
 			last = revision;
 			if (this.guard.size === 0) {
@@ -73,6 +76,20 @@ export class Retirement {
 			await this.#report(session);
 			await local.until(() => false, POLL_MILLISECONDS, signal);
 			signal.throwIfAborted();
+		}
+	}
+
+	/**
+	 * Raises the fence again if it was disarmed, as a job that defragments etcd may do. A driver that has never seen the fence leaves the source alone:
+	 * this cluster may have been started by accident, long after its clients have returned to the source.
+	 */
+	async #keepFenced(session: Session): Promise<void> {
+		const fenceId = session.migration().fences.at(-1);
+		if ((await clearFences(session)).isFenced) {
+			this.#hasSeenFence = true;
+		} else if (this.#hasSeenFence && fenceId !== undefined) {
+			await raiseFence(session.source, fenceId);
+			session.logger.log('error', "migration: etcd's CORRUPT alarm was disarmed, and is raised again; stop etcd now");
 		}
 	}
 

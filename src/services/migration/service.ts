@@ -23,6 +23,8 @@ export interface ServiceOptions {
 	readonly clusterId: string;
 	readonly memberId: string;
 	readonly requestMilliseconds: number;
+	/** True if this member's clients must present a certificate. */
+	readonly requiresCertificate: boolean;
 	/** Only API worker 0 runs the driver, and fetches and removes keys. */
 	readonly isFirstWorker: boolean;
 }
@@ -77,7 +79,7 @@ export class MigrationService {
 		const { local, keys } = this.#ports;
 		await local.catchUp();
 		const isAuthEnabled = local.migration === null && local.read(readAuthState).enabled;
-		const clusterId = await checkSource(request, { clusterId: this.#options.clusterId, isAuthEnabled });
+		const clusterId = await checkSource(request, { ...this.#options, isAuthEnabled });
 		const { key, encrypted } = encryptCredentials(request.credentials);
 		const keyId = keyIdOf(key);
 		keys.write(keyId, key);

@@ -11,8 +11,18 @@ import { AUTH_BYPASS_ADVICE, authBypassOf, type Responder, surveyV2 } from './su
 const SAME_CLUSTER_ID =
 	'--source names this cluster itself, or one with the same cluster ID: in that case, create this cluster with another --initial-cluster-token';
 
+const OPEN_CLUSTER =
+	"only client certificates protect etcd's data, but this cluster requires none, so any client could read that data and change it on etcd: restart " +
+	'the members with --cert-file, --key-file, --trusted-ca-file and --client-cert-auth, or use quorate migrate start --allow-auth-bypass to accept that';
+
+interface OwnCluster {
+	readonly clusterId: string;
+	readonly isAuthEnabled: boolean;
+	readonly requiresCertificate: boolean;
+}
+
 /** Returns the source's cluster ID, or throws a LocalError with the reason for refusing the request. */
-export async function checkSource(request: MigrationStart, own: { readonly clusterId: string; readonly isAuthEnabled: boolean }): Promise<string> {
+export async function checkSource(request: MigrationStart, own: OwnCluster): Promise<string> {
 	const { endpoints, credentials, discardsV2, allowsAuthBypass } = request;
 	const problem = problemOfSource(request);
 	if (problem !== null) {
@@ -31,6 +41,9 @@ export async function checkSource(request: MigrationStart, own: { readonly clust
 		if (own.isAuthEnabled && !(await isAuthEnabled(source))) {
 			throw refusal("this cluster has auth enabled, but etcd has not: copying etcd's users and roles would disable it");
 		}
+		if (!own.requiresCertificate && !allowsAuthBypass && (await reliesOnCertificates(source))) {
+			throw refusal(OPEN_CLUSTER);
+		}
 		const [obstacle] = discardsV2 ? [] : (await surveyV2(source, responders)).obstacles;
 		if (obstacle !== undefined) {
 			throw refusal(obstacle);
@@ -45,6 +58,18 @@ export async function checkSource(request: MigrationStart, own: { readonly clust
 	} finally {
 		source.close();
 	}
+}
+
+/** True if the source has no auth, which the copy would inherit, and does not serve a client without a certificate. */
+async function reliesOnCertificates(source: SourceClient): Promise<boolean> {
+	const { credentials } = source.options;
+	if (credentials.cert === '' || (await isAuthEnabled(source))) {
+		return false;
+	}
+	const anonymous = new SourceClient({ ...source.options, credentials: { ...credentials, cert: '', key: '' } });
+	const [probe] = await Promise.allSettled([anonymous.head()]);
+	anonymous.close();
+	return probe.status === 'rejected';
 }
 
 /** Members that are down are tolerated, unless all are. The driver's survey reports them. */

@@ -11,8 +11,9 @@ export function openMigrations({ config, self: { clusterId, memberId }, workerId
 	const hashMilliseconds = hashTimeoutMilliseconds(config.quotaBackendBytes);
 	const others = () => worker.reader.read(list).filter(({ id }) => id !== memberId);
 	const storage = { dataDirectory: config.dataDir, quotaBytes: config.quotaBackendBytes };
+	const { requiresCertificate } = config.clientTls;
 	return new Migrations(
-		{ ...storage, clusterId, memberId, isFirstWorker: workerId === 0, requestMilliseconds: requestMillisecondsOf(config) },
+		{ ...storage, clusterId, memberId, requiresCertificate, isFirstWorker: workerId === 0, requestMilliseconds: requestMillisecondsOf(config) },
 		{
 			worker,
 			logger,

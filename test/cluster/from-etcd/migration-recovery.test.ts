@@ -96,6 +96,11 @@ function testAbort(state) {
 		await assert.rejects(state.quorate.call('KV/Range', { key: '/kept', serializable: true }), /no current copy/);
 	});
 
+	test('migration: an aborted cluster saves no snapshot of its outdated copy', async () => {
+		const { stderr } = await quorateCtl(state.quorate.endpoint, ['snapshot', 'save', join(makeTempDirectory('aborted'), 'b.db')]);
+		assert.match(stderr, /no current copy/);
+	});
+
 	test('migration: an aborted cluster is ready for commands, but not healthy', async () => {
 		const statusOf = async (path) => (await fetch(`${state.quorate.endpoint}${path}`)).status;
 		assert.deepEqual([await statusOf('/readyz'), await statusOf('/health')], [200, 503]);

@@ -8,6 +8,7 @@ import { KvClient } from '../../support/clients/kv-client.ts';
 import { delay, eventually } from '../../support/eventually.ts';
 import { ETCD_VERSIONS } from '../../support/from-etcd/etcd-from-go.ts';
 import { APP, ROOT, startPair, withPair } from '../../support/from-etcd/migration-pair.ts';
+import { Member } from '../../support/members/member.ts';
 
 const SHORT_TTL = 3;
 
@@ -229,6 +230,14 @@ function testCutover(state) {
 		await assert.rejects(state.pair.caller(state.pair.etcd[1], APP).get('/app/g'), /permission denied/);
 	});
 
+	test('migration: a fence that is disarmed is raised again', async () => {
+		const { etcd } = state;
+		const [fence] = (await etcd.call('Maintenance/Alarm')).alarms;
+		await etcd.call('Maintenance/Alarm', { action: 2, ...fence });
+		await eventually(async () => ((await etcd.call('Maintenance/Alarm')).alarms ?? []).length > 0, { what: 'the alarm' });
+		await assert.rejects(etcd.put('/app/g', 'too late'), /corrupt cluster/);
+	});
+
 	test('migration: the fence survives a restart of all etcd members', async () => {
 		const { pair } = state;
 		await Promise.all(pair.etcd.map((member) => member.kill()));
@@ -267,6 +276,20 @@ test('migration: enabling auth on etcd ends anonymous access to quorate', () =>
 				({ message }) => /user name is empty/.test(message),
 			);
 		await eventually(isDenied, { what: 'anonymous reads to fail' });
+	}));
+
+test('migration: start is refused if only certificates protect etcd, until the cluster requires them too', () =>
+	withPair({ count: 1, flags: { 'client-cert-auth': 'false', 'trusted-ca-file': '' } }, async (pair) => {
+		await pair.caller(pair.etcd[0]).call('Auth/AuthDisable');
+		const flags = pair.sourceFlags.filter((flag) => flag !== '--allow-auth-bypass');
+		assert.match((await pair.migrate('start', ...flags)).stderr, /only client certificates protect etcd's data, but this cluster requires none/);
+		const [open] = pair.quorate;
+		await open.kill();
+		open.client.close();
+		const args = open.spec.args.filter((arg) => !/^--(client-cert-auth|trusted-ca-file)/.test(arg));
+		pair.quorate = [new Member({ ...open.spec, args: [...args, '--client-cert-auth', `--trusted-ca-file=${pair.pki.ca}`] }, open)];
+		await pair.quorate[0].start();
+		await pair.must('start', ...flags);
 	}));
 
 test('migration: an etcd before 3.6 that is near its quota blocks the cutover', () =>

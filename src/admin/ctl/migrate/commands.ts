@@ -33,7 +33,11 @@ export const MIGRATE_COMMANDS: readonly Command[] = [
 				examples:
 					'quorate migrate start --source https://10.0.0.1:2379,https://10.0.0.2:2379,https://10.0.0.3:2379 --source-cacert ca.crt --source-cert root.crt --source-key root.key',
 				flags: [
-					{ name: 'allow-auth-bypass', type: 'bool', help: 'proceed although the cutover turns off authorization on etcd before 3.5.36' },
+					{
+						name: 'allow-auth-bypass',
+						type: 'bool',
+						help: 'proceed although only etcd requires client certificates, or the cutover turns off authorization on etcd before 3.5.36',
+					},
 					{ name: 'discard-v2', type: 'bool', help: 'proceed although etcd has v2 keys, which are not moved' },
 					...SOURCE_FLAGS,
 				],
