@@ -64,12 +64,13 @@ export class Retirement {
 		this.#stoppedSince.clear();
 		await revokeRoles(session);
 		for (;;) {
-			await this.#keepFenced(session);
 			const revision = await this.guard.poll(source);
 			if (revision > last) {
 				session.logger.log('error', 'migration: etcd has accepted writes that are not copied; stop etcd now', { 'etcd-revision': revision });
 			}
 			last = revision;
+			// An error here must not count as a stopped source, which would allow `finish`. The next iteration tries again.
+			await this.#keepFenced(session).catch(() => {});
 			if (this.guard.size === 0) {
 				return step({ kind: 'finish' });
 			}
