@@ -115,7 +115,9 @@ export class HealthyClient extends TransferClient {
 				succeeded();
 				return;
 			}
-			verify(isExplained(errorText, world), 'healthy clients finish', () => `a ${kind} of ${this.address} failed: ${errorText}`);
+			// As in etcd, a RangeStream fails if a client compacts its revision before the last chunk.
+			const isOvertaken = kind === 'streamed list' && world.plan.workload.compact > 0 && errorText.includes(CODES.compacted.text);
+			verify(isOvertaken || isExplained(errorText, world), 'healthy clients finish', () => `a ${kind} of ${this.address} failed: ${errorText}`);
 			world.timeline.after(BACKOFF, () => this.#attempt(kind, succeeded));
 		};
 		const connection = this.connect();
