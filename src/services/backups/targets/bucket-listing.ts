@@ -22,6 +22,7 @@ const PAGE_OBJECTS = 1_000;
 const PAGES_MAX = 100_000;
 /** The end of the root element, which a response that was cut short lacks too. */
 const LISTING_END = /<\/(\w+:)?ListBucketResult\s*>|<(\w+:)?ListBucketResult(\s[^>]*)?\/>/i;
+const EMPTY_LISTING = '<ListBucketResult></ListBucketResult>';
 const TRUNCATED = /<IsTruncated(\s[^>]*)?>\s*true\s*</i;
 
 /** Returns null if the bucket does not exist. `location` names the bucket in errors. */
@@ -33,7 +34,8 @@ export async function listObjects(
 	const tokens = new Set<string>();
 	let cursor: Query = {};
 	for (let pages = 0; pages < PAGES_MAX; pages++) {
-		const xml = await requestPage(client, { 'list-type': '2', 'max-keys': String(PAGE_OBJECTS), ...(prefix === '' ? {} : { prefix }), ...cursor });
+		const query = { 'list-type': '2', 'max-keys': String(PAGE_OBJECTS), ...(prefix === '' ? {} : { prefix }), ...cursor };
+		const xml = await requestPage(client, query, pages === 0);
 		if (xml === null) {
 			return null;
 		}
@@ -64,14 +66,18 @@ export async function listObjects(
 }
 
 /** Returns null if the bucket does not exist. The error for a response that is not a listing is retried, like a lost response. */
-async function requestPage(client: PageReader, query: Query): Promise<string | null> {
+async function requestPage(client: PageReader, query: Query, isFirst: boolean): Promise<string | null> {
 	const response = await client._signedRequest('GET', '/', { query, tolerated: [404] });
 	const xml = await response.text();
-	if (response.status === 404) {
+	const code = /<Code>(\w{1,64})</.exec(xml)?.[1];
+	if (response.status === 404 && code === 'NoSuchBucket') {
 		return null;
 	}
-	if (!LISTING_END.test(xml)) {
-		const code = /<Code>(\w{1,64})</.exec(xml)?.[1];
+	// Some services that store objects as files respond like this for a prefix without objects.
+	if (response.status === 404 && code === 'NoSuchKey' && isFirst) {
+		return EMPTY_LISTING;
+	}
+	if (response.status === 404 || !LISTING_END.test(xml)) {
 		throw new Error(`S3 returned ${response.status} with ${code === undefined ? 'a body that is not a complete listing' : `the error ${code}`}`);
 	}
 	return xml;

@@ -58,6 +58,8 @@ const EMPTY_LISTINGS = [
 const FAILURES: Readonly<Record<string, readonly [BucketResponse, RegExp]>> = {
 	'HTML with status 200': [ok('<html><body>Sign in</body></html>'), /200 with a body that is not a complete listing/],
 	'an error with status 200': [refusal(200, 'InternalError'), /200 with the error InternalError/],
+	"a proxy's page with status 404": [{ status: 404, body: '<html>Not Found</html>' }, /404 with a body that is not a complete listing/],
+	NoSuchBucket: [refusal(404, 'NoSuchBucket'), /the bucket does not exist/],
 	'a listing that was cut short': [ok('<ListBucketResult><Contents><Key>a</Key></Contents>'), /not a complete listing/],
 	'a first page without a token, whatever the request': [pageAfter(null), /truncated after 2 objects/],
 	'a first page with a token, whatever the request': [pageAfter(null, withToken), /truncated after 2 objects/],
@@ -80,13 +82,19 @@ describe('backups: bucket listing', { concurrency: true }, () => {
 		});
 	}
 
-	for (const status of [200, 408]) {
+	for (const status of [200, 404, 408]) {
 		test(`backups: bucket listing: it is retried after an error with status ${status}`, async () => {
 			let requests = 0;
 			const rule: BucketRule = ({ query }) => (++requests === 2 ? refusal(status, 'Failed') : pageAfter(query.get('continuation-token'), withToken));
 			assert.deepEqual(await list(rule), NAMES);
 		});
 	}
+
+	test('backups: bucket listing: NoSuchKey means an empty listing only on the first page', async () => {
+		assert.deepEqual(await list(() => refusal(404, 'NoSuchKey')), []);
+		const onSecondPage: BucketRule = ({ query }) => (query.has('continuation-token') ? refusal(404, 'NoSuchKey') : pageAfter(null, withToken));
+		await assert.rejects(list(onSecondPage), /404 with the error NoSuchKey/);
+	});
 
 	test('backups: bucket listing: each form of an empty listing is accepted', async () => {
 		for (const body of EMPTY_LISTINGS) {
