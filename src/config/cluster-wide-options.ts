@@ -1,4 +1,5 @@
 /** The cluster-wide options that a new member inherits from the cluster when it joins with --join-token. */
+import { resolve } from 'node:path';
 import type { Config } from './config.ts';
 import { showDuration } from './duration.ts';
 
@@ -22,7 +23,33 @@ export function clusterWideOptions(config: Config): Readonly<Record<string, stri
 		'client-cert-auth': String(clientTls.requiresCertificate),
 		'peer-client-cert-auth': String(peerTls.requiresCertificate),
 		'renew-certificates': String(config.renewCertificates),
+		...(auth.auditLog === '' ? {} : { 'audit-log': auth.auditLog }),
+		...backupOptionsOf(config.backups),
 	};
+}
+
+/** Includes the paths of the key and credentials files, never their contents. A member that lacks a file fails its backups, and writes no plaintext. */
+function backupOptionsOf(backups: Config['backups']): Readonly<Record<string, string>> {
+	if (backups === null) {
+		return {};
+	}
+	const absolute = (path: string): string => (path === '' || path.startsWith('s3:') ? path : resolve(path));
+	const options = {
+		'backup-target': absolute(backups.target),
+		'backup-interval': showDuration(backups.intervalMs),
+		'backup-keep': String(backups.keep),
+		'backup-keep-days': String(backups.keepDays),
+		'backup-restore-test': showDuration(backups.restoreTestMs),
+		'backup-log-interval': showDuration(backups.logMs),
+		'backup-log-keep': showDuration(backups.logKeepMs),
+		'backup-key-file': absolute(backups.keyFile),
+		'backup-s3-endpoint': backups.s3Endpoint,
+		'backup-s3-region': backups.s3Region,
+		'backup-s3-url-style': backups.s3UrlStyle === 'path' ? '' : backups.s3UrlStyle,
+		'backup-s3-auth': backups.s3Auth === 'access-key' ? '' : backups.s3Auth,
+		'backup-s3-credentials-file': absolute(backups.s3CredentialsFile),
+	};
+	return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== ''));
 }
 
 function compactionOf(compaction: Config['autoCompaction']): Readonly<Record<string, string>> {

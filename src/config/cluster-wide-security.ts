@@ -1,4 +1,4 @@
-/** The security options that a new member inherits when it joins with --join-token. Options that name local files cannot be inherited. */
+/** The security options that a new member inherits when it joins with --join-token. */
 import type { Config } from './config.ts';
 import { goNameOfCipher } from './security-check.ts';
 import type { AuthSettings } from './settings/auth.ts';
@@ -29,13 +29,12 @@ export function clusterWideSecurity({ clientTls, peerTls, auth, access, enableGr
 	});
 }
 
-/** Returns the options that an operator must set by hand on a new member. They contain paths, never secrets. */
+/** Returns the options whose files an operator must copy to a new member. They contain paths, never secrets. */
 export function localOptions({ auth, backups }: Config): Options {
 	return withoutEmpty({
 		'auth-token': tokenText(auth.token),
-		'audit-log': auth.auditLog,
-		'backup-target': backups?.target ?? '',
 		'backup-key-file': backups?.keyFile ?? '',
+		'backup-s3-credentials-file': backups?.s3CredentialsFile ?? '',
 	});
 }
 

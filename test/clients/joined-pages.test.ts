@@ -39,11 +39,11 @@ const REBUILD = [
 	'start 3 $(printed replace.txt) --data-dir quorate',
 	'wait $replacing; cat replace.txt',
 	'refuse pki/app 1 2 3; same_data 1 2 3',
-	'doctor_finds optionsDiffer; grep -o "[-a-z]* differs between members" doctor.json',
+	'doctor_finds',
 	'stop 3; mkdir m3/elsewhere',
-	on(3, "start 3 env -C elsewhere quorate --data-dir /var/lib/quorate $(grep -o -- '--audit-log .*' replace.txt)"),
+	on(3, 'start 3 env -C elsewhere quorate --data-dir /var/lib/quorate'),
 	'ready 3',
-	`${on(3, cluster.block('config check'))} | grep -E '^(tls-min-version|client-crl-file):'`,
+	`${on(3, cluster.block('config check'))} | grep -E '^(audit-log|tls-min-version|client-crl-file):'`,
 ];
 
 const REVOKE_LATER = [
@@ -55,7 +55,7 @@ const REVOKE_LATER = [
 
 const ADD = [
 	`${cluster.block('--pki pki')} > add.txt`,
-	on(4, 'start 4 $(printed add.txt) --data-dir /var/lib/quorate --audit-log audit.log'),
+	on(4, 'start 4 $(printed add.txt) --data-dir /var/lib/quorate'),
 	'eventually has_voters 4; refuse pki/app 4; refuse pki/later 4; same_data 4',
 	cluster.inline('quorate pki renew m4'),
 	on(4, cluster.block('cp pki/m4.crt')),
@@ -95,8 +95,8 @@ const RESTORE = [
 test('clients: the pages on certificates and joined members: after each procedure, every member rejects revoked certificates and keeps its data', async () => {
 	const steps = [HELPERS, ...BOOTSTRAP, ...REVOKE, ...REBUILD, ...REVOKE_LATER, ...ADD, ...STOLEN_KEY, ...REPLACE_CA, ...RESTORE];
 	const { stdout, transcript: diagnostics } = await runOnMachines(steps);
-	assert.match(stdout, /^These settings are not included.*\n {2}\* --audit-log audit\.log\n\n/m, diagnostics);
-	assert.deepEqual(stdout.match(/^\S+ differs between members$/gm), ['--audit-log differs between members'], diagnostics);
+	assert.doesNotMatch(stdout, /^These settings are not included/m, diagnostics);
+	assert.match(stdout, /^audit-log: "?audit\.log/m, diagnostics);
 	assert.match(stdout, /^tls-min-version: "TLS1.3"/m, diagnostics);
 	assert.match(stdout, /pki\/m4\.crt is revoked: move/, diagnostics);
 	assert.match(stdout, /the directory has data, but lacks the settings received with --join-token/, diagnostics);

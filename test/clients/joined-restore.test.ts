@@ -1,7 +1,6 @@
 /**
  * Restores a founding member and a member that joined by token from the cluster's own backups, using the commands of docs/how-to/recovery.md. The
- * target is a directory or a real S3 server, with or without encryption. The joined member is given the backup flags that `member add --join` lists
- * as not included.
+ * target is a directory or a real S3 server, with or without encryption. The joined member inherits the backup flags, and leads the last backup.
  */
 // Tier: extended
 // Needs: linux, weed
@@ -40,8 +39,9 @@ for (const { title, target, more: extraFlags } of CASES) {
 			`start 1 ${as(1, withOthers(cluster.block('--name m1'), ''))} ${flags}`,
 			'export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379; ready 1',
 			`${cluster.block('member add m4 --join')} | tee add.txt`,
-			on(4, `start 4 $(printed add.txt) --data-dir /var/lib/quorate ${flags}`),
+			on(4, 'start 4 $(printed add.txt) --data-dir /var/lib/quorate'),
 			'eventually has_voters 2; write_leased; write first; same_data 4',
+			'etcdctl move-leader $(etcdctl member list | grep ", m4," | cut -d, -f1)',
 			'eventually quorate backup now',
 			'stop 1 4; for n in 1 4; do mv m$n/quorate m$n/quorate.old; done',
 			as(1, restore),
@@ -49,6 +49,6 @@ for (const { title, target, more: extraFlags } of CASES) {
 			on(4, cluster.block('joined.json')),
 			'usual 1 4; ready 1 4; same_data 1 4; has_voters 2',
 		]);
-		assert.ok(stdout.includes(`  * --backup-target ${target}, and the other --backup- flags\n`), diagnostics);
+		assert.equal(stdout.includes(`  * --backup-key-file ${keyFile}, and a copy of that file\n`), extraFlags.includes(keyFile), diagnostics);
 	});
 }

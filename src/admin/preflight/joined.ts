@@ -42,6 +42,8 @@ export function withJoined(configured: Configured, directory: string): Configure
 	const own = [
 		...GROUPS.filter((names) => names.some((name) => given.has(name))).flat(),
 		...(textOf(configured, 'tls-min-version') === 'TLS1.3' ? TLS_12_OPTIONS : []),
+		// The inherited backup options may not suit another target.
+		...(given.has('backup-target') ? Object.keys(options).filter((name) => name.startsWith('backup-')) : []),
 	];
 	const more = Object.entries(options)
 		.filter(([name]) => !given.has(name) && !own.some((each) => each === name))

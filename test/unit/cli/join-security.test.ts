@@ -104,6 +104,28 @@ test("cli: join: the CA's revocation list is used if the responding member sends
 	assert.deepEqual(await compared(joined), await compared(config));
 });
 
+test('cli: join: the new member inherits the backup options and the audit log, unless it has its own target', () => {
+	const bucket = {
+		'backup-target': 's3://bucket/a',
+		'backup-s3-endpoint': 'https://s3.test',
+		'backup-s3-region': 'r',
+		'backup-s3-credentials-file': '/s3',
+	};
+	const { config } = configured({
+		...usual,
+		...bucket,
+		'backup-key-file': '/key',
+		'backup-keep-days': '90',
+		'backup-log-interval': '10s',
+		'audit-log': 'a.log',
+	});
+	const local = { 'cert-file': own.cert, 'key-file': own.key, 'peer-cert-file': own.cert, 'peer-key-file': own.key };
+	const joined = joining(config, {}, local);
+	assert.deepEqual([joined.backups, joined.auth.auditLog], [config.backups, 'a.log']);
+	assert.equal(joining(config, {}, { ...local, 'backup-key-file': '/own' }).backups?.keepDays, 90);
+	assert.deepEqual(joining(config, {}, { ...local, 'backup-target': '/b' }).backups, configured({ 'backup-target': '/b' }).config.backups);
+});
+
 test('cli: join: a private key in the CA file is not passed on', () => {
 	const both = join(pki.directory, 'both.pem');
 	writeFileSync(both, readFileSync(pki.ca, 'utf8') + readFileSync(join(pki.directory, 'ca.key'), 'utf8'));

@@ -14,6 +14,11 @@ export interface Newcomer {
 const UNKNOWN = "could not read the other members' settings: check --auth-token, --audit-log, the --backup- flags and the TLS flags manually";
 const NOT_HANDED_OVER =
 	'--client-crl-file and --peer-crl-file (unless --pki has crl.pem), allowed certificate names, --cipher-suites, TLS versions, --cors, --host-whitelist and --audit-log';
+const ADDITIONS: Readonly<Record<string, string>> = {
+	'backup-target': ', and the other --backup- flags',
+	'backup-key-file': ', and a copy of that file',
+	'backup-s3-credentials-file': ', and a copy of that file',
+};
 
 /** Returns one line per missing setting. `addresses` are the client URLs of the running members. */
 export async function findMissingSettings({ session }: Context, addresses: readonly string[], newcomer: Newcomer): Promise<readonly string[]> {
@@ -32,7 +37,7 @@ export async function factsAt(session: Session, url: string): Promise<MemberFact
 
 export function missingSettingsOf(members: readonly MemberFacts[], newcomer: Newcomer): readonly string[] {
 	const local = new Map(members.flatMap((facts) => Object.entries(facts.localOptions ?? olderLocalOptions(facts))));
-	const flags = [...local].map(([name, value]) => `--${name} ${value}${name === 'backup-target' ? ', and the other --backup- flags' : ''}`);
+	const flags = [...local].map(([name, value]) => `--${name} ${value}${ADDITIONS[name] ?? ''}`);
 	const older = [...new Set(members.filter(({ security }) => security === undefined).map(({ name }) => name))];
 	return [
 		...missingCertificates(members, newcomer),
