@@ -19,13 +19,22 @@ export default async function run(task: ArchiveTask): Promise<void> {
 	const { readRestoreMarker } = await import('../src/services/backups/restores/marker.ts');
 	const { Broadcast } = await import('../src/runtime/threads/broadcast.ts');
 	const { readRestores } = await import('../src/services/backups/restores/records.ts');
+	const { findRefusal } = await import('../src/services/backups/restores/history.ts');
+	const { readStoreIds } = await import('../src/services/backups/restores/store-ids.ts');
 	const { SYSTEM_CLOCKS } = await import('../src/services/backups/clock.ts');
 	const { port, beatMilliseconds } = task;
 	const { target, raw } = createTarget(task.targetSettings);
 	const logger = openJsonLogger(task.logLevel, 'moments', task.logging);
 	const importedAt = readRestoreMarker(task.dataDirectory)?.importedAt ?? 0;
 	const statuses = new Broadcast('log_archive', () => {});
-	const ports = { ...SYSTEM_CLOCKS, target, logger, restores: () => readRestores(raw), random: () => randomInt(2 ** 32) };
+	const ports = {
+		...SYSTEM_CLOCKS,
+		target,
+		logger,
+		restores: () => readRestores(raw),
+		refusal: () => findRefusal(raw, { clusterId: task.cluster, storeIds: readStoreIds(task.dataDirectory), keyFile: task.targetSettings.keyFile }),
+		random: () => randomInt(2 ** 32),
+	};
 	const archive = new LogArchive({ ...task, importedAt }, ports);
 	const pollTimer = setInterval(() => archive.poll(), POLL_MILLISECONDS);
 	const end = new AbortController();
@@ -38,6 +47,7 @@ export default async function run(task: ArchiveTask): Promise<void> {
 		await sleep(Math.max(0, began + beatMilliseconds - performance.now()), null, { signal: end.signal }).catch(() => null);
 	}
 	clearInterval(pollTimer);
+	archive.poll();
 	await archive.close();
 	statuses.close();
 	port.close();

@@ -18,8 +18,9 @@ import { openThreadPool, type ThreadPool, workerUrl } from '../runtime/threads/t
 import type { ArchiveTask } from '../services/backups/pitr/task.ts';
 
 const RESTART_MILLISECONDS = 10_000;
-/** This thread's share of the 5 s that a shutdown may take. */
-const STOP_MILLISECONDS = 1_000;
+/** This thread's share of the 5 s that a shutdown may take: the last upload, and then the thread's exit. */
+const STOP_MILLISECONDS = 2_000;
+const EXIT_MILLISECONDS = 500;
 /** The archive takes one base snapshot (a full copy of the store) per this many backup intervals. The log covers the time in between. */
 const INTERVALS_PER_BASE = 24;
 /** Uploads per --backup-log-interval. In the worst case, a write waits one period for the next upload to start and another for it to finish. */
@@ -75,7 +76,7 @@ export class LogArchiveThread {
 		this.#running = { pool, port: port1, ended };
 	}
 
-	/** Must be called before the log and the store are closed. */
+	/** Must be called after the store has stopped, because only its last LMDB commit makes the last writes visible to the thread. */
 	async stop(): Promise<void> {
 		this.#isStopping = true;
 		this.#statuses.close();
@@ -83,10 +84,12 @@ export class LogArchiveThread {
 		if (this.#running !== null) {
 			const { pool, port, ended } = this.#running;
 			port.postMessage('end' satisfies MainRoutes['log_archive']['request']);
-			await Promise.race([ended, sleep(STOP_MILLISECONDS, null, { ref: false })]);
+			if ((await Promise.race([ended, sleep(STOP_MILLISECONDS, 'timeout')])) === 'timeout') {
+				this.#logger.log('warn', 'the backup target did not respond in time; the last writes are archived by another member or at the next start');
+			}
 			port.close();
 			// The thread's code stops at once, but the thread cannot exit during a DNS lookup of the target.
-			await Promise.race([pool.destroy(), sleep(STOP_MILLISECONDS, null, { ref: false })]);
+			await Promise.race([pool.destroy(), sleep(EXIT_MILLISECONDS)]);
 		}
 	}
 

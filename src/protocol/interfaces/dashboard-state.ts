@@ -460,3 +460,6 @@ export interface KeyHistory {
 	/** For values longer than this, only the size is reported. */
 	readonly valueBytesMax: number;
 }
+
+/** What a client requests along with the BackupState: nothing, a backup, or a backup that ends a pause by starting a new history. */
+export type BackupRequest = 'overview' | 'want' | 'want_new_history';

@@ -9,6 +9,7 @@ const PROBLEMS: Readonly<Record<string, { readonly what: string; readonly remedy
 	},
 	away: { what: 'The last backup failed', remedy: 'check that the backup target exists and is reachable; the backup is retried automatically' },
 	damaged: { what: 'A backup failed verification and was removed', remedy: 'check the disk of the backup target, and the key in --backup-key-file' },
+	history: { what: 'Backups are paused, because data may have been lost', remedy: 'restore a backup, or run quorate backup now --new-history' },
 	settings: { what: 'The backup settings are invalid', remedy: 'correct the setting named in the error, and restart the member' },
 };
 const OTHER = { what: 'The last backup failed', remedy: 'check the log of the member that ran the backup' };

@@ -2,7 +2,7 @@
  * The /backups routes, which `quorate backup` calls on a member that has --backup-target set. They require root while auth is enabled.
  *
  *   GET  /backups                       backup status, as reported by the leader
- *   POST /backups                       starts a backup as soon as possible, and returns the status
+ *   POST /backups                       starts a backup as soon as possible, and returns the status; ?new-history=true also ends a pause
  *   GET  /backups/list                  lists the backups at the target
  *   GET  /backups/file?name=N           downloads a backup, decrypted
  *   POST /backups/verify?name=N         verifies a backup; &restore=true also restores it
@@ -10,7 +10,7 @@
 import type { ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
-import type { BackupState } from '../../protocol/interfaces/dashboard-state.ts';
+import type { BackupRequest, BackupState } from '../../protocol/interfaces/dashboard-state.ts';
 import { describeMember } from '../../protocol/versions/features.ts';
 import { clusterVersions } from '../../state/members/versions.ts';
 import { isWritable, readMigration } from '../../state/migration/record.ts';
@@ -28,8 +28,8 @@ export interface BackupDownload {
 }
 
 export interface BackupOperations {
-	/** Fetches the leader's backup status, and requests a backup if `startNow` is true. Resolves to null if no leader responds. */
-	fetchState(startNow: boolean): Promise<BackupState | null>;
+	/** Fetches the leader's backup status. Resolves to null if no leader responds. */
+	fetchState(request: BackupRequest): Promise<BackupState | null>;
 	list(): Promise<Outcome>;
 	verify(name: string, restores: boolean): Promise<Outcome>;
 	send(name: string): BackupDownload;
@@ -62,7 +62,8 @@ export function backupRoutes(backups: BackupOperations, worker: Pick<ApiWorker, 
 		}
 		request.resume();
 		if (path === '/backups') {
-			void backups.fetchState(request.method === 'POST').then((state) => sendState(response, state, worker));
+			const wanted = parameters.get('new-history') === 'true' ? 'want_new_history' : 'want';
+			void backups.fetchState(request.method === 'POST' ? wanted : 'overview').then((state) => sendState(response, state, worker));
 		} else if (path === '/backups/list') {
 			bounded(response, async () => sendOutcome(response, await backups.list()));
 		} else if (path === '/backups/verify') {

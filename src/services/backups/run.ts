@@ -26,8 +26,14 @@ export interface RestoreEvidence {
 	readonly markers: readonly RestoreMarker[];
 	/** The markers of the members that were made the only member. Each has a record of its own, which may already exist. */
 	readonly forced: readonly RestoreMarker[];
-	/** The cluster's revision if it is below that of the newest backup, which proves a restore that is not recorded. Otherwise null. */
-	readonly rolledBackTo: number | null;
+	/** The store IDs that the members know (restores/store-ids.ts). */
+	readonly storeIds: readonly string[];
+	/** The cluster's revision before the job started. */
+	readonly revision: number;
+	/** False if a backup with a higher revision may just have been completed, so that it proves no rollback yet. */
+	readonly isSecondCheck: boolean;
+	/** True if an operator has accepted data that does not continue the backups. */
+	readonly startsHistory: boolean;
 }
 
 export interface FindNewestJob extends RestoreEvidence {

@@ -3,6 +3,7 @@
 import type { BackupSettings } from '../../config/settings/backups.ts';
 import { BACKUPS } from '../../net/peers/rpcs.ts';
 import { STATE_MILLISECONDS } from '../../net/peers/wiring.ts';
+import type { BackupRequest } from '../../protocol/interfaces/dashboard-state.ts';
 import { backupRoutes } from '../../server/http/backups-route.ts';
 import type { ApiContext } from '../../server/wiring.ts';
 import { list } from '../../state/members/table.ts';
@@ -15,8 +16,8 @@ const QUERY_MILLISECONDS = 5_000;
 export function openBackups(settings: BackupSettings, context: ApiContext, migration: Migrations) {
 	const { config, workerId, worker, workers } = context;
 	const manager = workerId === 0 ? openManager(settings, context, migration) : null;
-	const query = workers.query('backups', (wants) => manager?.fetchState(wants) ?? null, QUERY_MILLISECONDS);
-	const fetchState = async (wants: boolean) => (await query(wants)).find((state) => state !== null) ?? null;
+	const query = workers.query('backups', (request) => manager?.fetchState(request) ?? null, QUERY_MILLISECONDS);
+	const fetchState = async (request: BackupRequest) => (await query(request)).find((state) => state !== null) ?? null;
 	return { manager, routes: backupRoutes({ ...storedBackups({ settings, dataDirectory: config.dataDir }), fetchState }, worker) };
 }
 

@@ -161,7 +161,8 @@ async function download(context: Context, name: string, file: string): Promise<v
 }
 
 function requestState(context: Context, method: 'GET' | 'POST'): Promise<ReportedState> {
-	return memberJson(context.session, { ...ROUTE, path: '/backups', method });
+	const query = method === 'POST' && context.flags.isOn('new-history') ? '?new-history=true' : '';
+	return memberJson(context.session, { ...ROUTE, path: `/backups${query}`, method });
 }
 
 /** Returns the flags that locate the backup target, or null if the request should go to a member. */
@@ -200,7 +201,8 @@ function showState(context: Context, state: ReportedState): void {
 	showList(context, {
 		json: () => out.line(JSON.stringify(state)),
 		simple: () => {
-			out.line(newest === null ? `No backup found in ${target}` : `${newest.name}, revision ${newest.revision}, ${showBytes(newest.bytes)}`);
+			const none = problem?.kind === 'history' ? `No backup of the present data is in ${target}` : `No backup found in ${target}`;
+			out.line(newest === null ? none : `${newest.name}, revision ${newest.revision}, ${showBytes(newest.bytes)}`);
 			const age = showAge(ageMs ?? Math.abs(Date.now() - ageFrom));
 			out.line(
 				`${newest === null ? `The leader has been waiting for a backup for ${age}` : `Created ${age} ago`}; the backup interval is ${showAge(intervalMs)}${isOverdue ? ': the backup is OVERDUE' : ''}`,

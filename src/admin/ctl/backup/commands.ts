@@ -3,6 +3,11 @@ import type { Command, Flag } from '../command.ts';
 import { TARGET_FLAGS } from './flags.ts';
 
 const RESTORE: Flag = { name: 'restore', type: 'bool', help: 'also do a test restore and compare the keys' };
+const NEW_HISTORY: Flag = {
+	name: 'new-history',
+	type: 'bool',
+	help: 'if backups are paused after a loss or rollback of the data, keep the present data and let the earlier backups expire',
+};
 const NAME = '[<name>|latest]';
 
 export const BACKUP_COMMANDS: readonly Command[] = [
@@ -28,7 +33,13 @@ pass --backup-target, or --config-file with a member's configuration file. A nam
 				flags: TARGET_FLAGS,
 				load: async () => (await import('./backup.ts')).list,
 			},
-			{ name: 'now', short: 'Starts a backup and waits until it is verified', load: async () => (await import('./backup.ts')).now },
+			{
+				name: 'now',
+				usage: '[options]',
+				short: 'Starts a backup and waits until it is verified',
+				flags: [NEW_HISTORY],
+				load: async () => (await import('./backup.ts')).now,
+			},
 			{ name: 'status', short: 'Shows the age of the last backup and any failures', load: async () => (await import('./backup.ts')).status },
 			{
 				name: 'verify',

@@ -46,6 +46,8 @@ export interface LogArchivePorts extends Clocks {
 	readonly target: BackupTarget;
 	readonly logger: Logger;
 	readonly restores: () => Promise<readonly Restore[]>;
+	/** The reason why this member must not write to the archive, or null (restores/history.ts). */
+	readonly refusal: () => Promise<TargetError | null>;
 	/** Returns 32 random bits. */
 	readonly random: () => number;
 }
@@ -130,14 +132,28 @@ export class LogArchive {
 		}
 	}
 
-	/** If this member is the archiver, uploads the remaining entries before closing. */
+	/** Uploads the remaining entries. The store must have been closed, so that all applied entries are visible. */
 	async close(): Promise<void> {
 		if (this.#chain !== null) {
 			await this.beat();
 		}
+		if (this.#chain === null && this.#status.fault === '') {
+			await this.#appendRemaining().catch((error: unknown) => (error instanceof TargetError ? undefined : Promise.reject(error)));
+		}
 		await this.#chain?.settled();
 		this.#wal.close();
 		this.#store.close();
+	}
+
+	/** When a whole cluster stops, the archiver may stop first. This writes no heartbeat, so an archiver that still runs keeps its role. */
+	async #appendRemaining(): Promise<void> {
+		const record = await this.#readArchiverRecord();
+		const applied = this.#store.state().appliedIndex;
+		const chain = record === null || record.chain === null || record.last >= applied ? null : this.#continue(record, record.chain);
+		let advanced: AdvanceResult = 'more';
+		while (chain instanceof ChainWriter && advanced === 'more') {
+			advanced = await chain.advance(applied, () => this.poll());
+		}
 	}
 
 	/** Reads the wall clock. If the clock has stepped, ends the chain at the time before the step, and leaves the old timestamps to that chain. */
@@ -221,8 +237,14 @@ export class LogArchive {
 
 	/** Continues the existing chain or starts a new one. Does neither while waiting for this member's log to catch up with the archive. */
 	async #begin(record: ArchiverRecord | null): Promise<void> {
+		const refusal = await this.#ports.refusal();
+		// An imported cluster does not wait until its leader has recorded the restore, because its first writes would be missing.
+		if (refusal !== null && (refusal.kind !== 'history' || (this.#options.importedAt ?? 0) === 0)) {
+			throw refusal;
+		}
 		const found = record === null || record.chain === null ? 'no log archive exists yet' : this.#continue(record, record.chain);
 		if (typeof found !== 'string') {
+			this.#ports.logger.log('info', 'this member has taken over log archiving', { chain: found.name, from: found.last + 1 });
 			this.#behind = 0;
 			this.#chain = found;
 		} else if (found === BEHIND && this.#behind < BEATS_BEHIND_MAX) {
@@ -254,7 +276,6 @@ export class LogArchive {
 		if (proofIn(first)?.digest !== proof.digest) {
 			return `entry ${proof.index} differs from the archive: the cluster was restored`;
 		}
-		this.#ports.logger.log('info', 'this member has taken over log archiving', { chain: name, from: last + 1 });
 		const entries = new CommittedEntries(this.#wal.from(proof.index), (last + 1) as Index);
 		const ports = this.#chainPorts();
 		if (this.#monitor.isSameClock(record)) {
@@ -365,7 +386,7 @@ export class LogArchive {
 		const { target } = this.#ports;
 		const names = (await target.list(FOLDER)).map(({ name }) => name);
 		const retention = { covered: { chain: own, until }, keepMilliseconds: this.#options.keepMilliseconds, restores: await this.#ports.restores() };
-		for (const name of obsoleteOf(names, retention)) {
+		for (const name of (await this.#ports.refusal()) === null ? obsoleteOf(names, retention) : []) {
 			await target.remove(name);
 		}
 		this.#prunedAt = time;

@@ -8,8 +8,8 @@ import type { BackupProblem, BackupState } from '../../../protocol/interfaces/da
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import { type Clocks, isInFuture } from '../clock.ts';
 import { byState } from '../restores/lineage.ts';
-import type { RestoreMarker } from '../restores/marker.ts';
-import type { JobResults, Outcome, RestoreEvidence } from '../run.ts';
+import { mergeStoreIds } from '../restores/store-ids.ts';
+import type { Failed, JobResults, Outcome, RestoreEvidence } from '../run.ts';
 import type { Dated } from '../work/listing.ts';
 import type { MadeBackup } from '../work/make.ts';
 import type { MakerReport } from './maker.ts';
@@ -36,7 +36,7 @@ export interface SchedulePorts extends Clocks {
 	readonly members: () => readonly ScheduledMember[];
 	/** `id` may be this member's own ID. Resolves with null if the member does not respond, runs too old a version, or has no backup settings. */
 	readonly request: (id: string, order: Order) => Promise<MakerReport | null>;
-	/** Finds the newest backup since the last restore. First records at the target the restore that `evidence` shows, if there is one. */
+	/** Finds the newest backup since the last restore. First records the restore that `evidence` shows, or fails if backups must pause. */
 	readonly findNewest: (evidence: RestoreEvidence) => Promise<Outcome<JobResults['newest']>>;
 	/** The cluster's current revision, or null if it cannot be determined now. */
 	readonly revision: () => Promise<number | null>;
@@ -59,6 +59,8 @@ const PAUSE = { share: 0.1, least: 5_000, most: 60_000 } as const;
 const SILENT_MILLISECONDS = 5_000;
 /** An error is logged after this many intervals without a successful backup. */
 const OVERDUE_INTERVALS = 2;
+/** A check of the target's history is not repeated for a backup that follows this soon. */
+const CHECK_MILLISECONDS = 5_000;
 const NEVER = Number.NEGATIVE_INFINITY;
 
 export class BackupSchedule {
@@ -82,10 +84,9 @@ export class BackupSchedule {
 	#isRequested = false;
 	#overdueLogged = NEVER;
 	#isBusy = false;
-	#markers: readonly RestoreMarker[] = [];
-	#forced: readonly RestoreMarker[] = [];
-	/** True while a restore may be unrecorded at the target. Record it before the next backup, or that backup would appear to predate it. */
-	#mayBeRestored = false;
+	#startsHistory = false;
+	/** When the target last confirmed that the data continues its backups. Null if the next backup needs that check, which also records a restore. */
+	#checkedAt: number | null = null;
 
 	constructor(settings: BackupSettings, ports: SchedulePorts) {
 		this.#settings = settings;
@@ -114,9 +115,10 @@ export class BackupSchedule {
 		};
 	}
 
-	/** Requests a backup as soon as possible, regardless of the schedule. */
-	requestBackup(): void {
+	/** Requests a backup as soon as possible, regardless of the schedule. With `startsHistory`, it also ends a pause (restores/history.ts). */
+	requestBackup({ startsHistory } = { startsHistory: false }): void {
 		this.#isRequested = true;
+		this.#startsHistory ||= startsHistory;
 	}
 
 	/** Called about once per second. Skipped while the previous tick is still running. */
@@ -159,6 +161,8 @@ export class BackupSchedule {
 		this.#ordered = null;
 		this.#pausedUntil = NEVER;
 		this.#isRequested = false;
+		this.#startsHistory = false;
+		this.#checkedAt = null;
 	}
 
 	#isDue(): boolean {
@@ -167,14 +171,12 @@ export class BackupSchedule {
 	}
 
 	async #recoverState(): Promise<void> {
-		const { selfId, monotonic } = this.#ports;
+		const { monotonic } = this.#ports;
 		const reports = await this.#reports();
 		const reported = monotonic();
 		const seen = [...reports.values()];
-		this.#markers = seen.flatMap(({ marker }) => marker ?? []);
-		this.#forced = seen.flatMap(({ forced }) => forced ?? []);
-		const found = await this.#findNewest();
-		const stored = found.ok ? found.value : null;
+		const found = await this.#findNewest(seen);
+		const stored = found?.ok === true ? found.value : null;
 		this.#adoptNewest(stored, seen, reported);
 		this.#noteDate(stored?.lastDated ?? null);
 		const tested = seen.filter(({ restoredAt }) => restoredAt > 0);
@@ -185,8 +187,8 @@ export class BackupSchedule {
 		if (maker !== undefined && report !== undefined) {
 			this.#ordered = { member: maker, attempt: report.attempt, began: monotonic(), silentSince: null };
 		}
-		if (!found.ok) {
-			this.#fail(selfId, found);
+		if (found?.ok === false) {
+			this.#failCheck(found);
 		}
 	}
 
@@ -226,26 +228,37 @@ export class BackupSchedule {
 		return this.#lastDated !== null && isInFuture(this.#lastDated.at, this.#ports.now()) ? this.#lastDated.name : '';
 	}
 
-	async #findNewest(): Promise<Outcome<JobResults['newest']>> {
-		const { findNewest, revision } = this.#ports;
-		this.#mayBeRestored = true;
-		let found = await findNewest({ markers: this.#markers, forced: this.#forced, rolledBackTo: null });
-		if (found.ok && found.value !== null) {
-			const current = await revision();
-			if (current === null) {
-				// The backup may belong to an abandoned history, so it does not count.
-				return { ok: true, value: null };
-			}
-			// A backup ahead of the current revision implies a restore without `quorate import`. An empty store counts as data loss, not as a restore.
-			if (current < found.value.revision) {
-				if (current === 1) {
-					return found;
-				}
-				found = await findNewest({ markers: [], forced: [], rolledBackTo: current });
-			}
+	/** Returns null if the cluster's revision cannot be determined now. */
+	async #findNewest(seen: readonly MakerReport[], isSecondCheck = false): Promise<Outcome<JobResults['newest']> | null> {
+		const revision = await this.#ports.revision();
+		if (revision === null) {
+			return null;
 		}
-		this.#mayBeRestored = !found.ok;
+		const startsHistory = this.#startsHistory && isSecondCheck;
+		const found = await this.#ports.findNewest({
+			markers: seen.flatMap(({ marker }) => marker ?? []),
+			forced: seen.flatMap(({ forced }) => forced ?? []),
+			storeIds: mergeStoreIds(seen.map(({ storeIds = [] }) => storeIds)),
+			revision,
+			isSecondCheck,
+			startsHistory,
+		});
+		if (found.ok) {
+			this.#checkedAt = this.#ports.monotonic();
+		} else if (found.kind === 'history') {
+			this.#checkedAt = null;
+			return isSecondCheck ? found : this.#findNewest(seen, true);
+		}
 		return found;
+	}
+
+	#failCheck(failed: Failed): void {
+		// A confirmation that arrived during the check is used at the next tick.
+		if (failed.kind !== 'history' || !this.#startsHistory) {
+			this.#isRequested = false;
+			this.#startsHistory = false;
+			this.#fail(this.#ports.selfId, failed);
+		}
 	}
 
 	/** Returns the reports of the members that respond. */
@@ -257,13 +270,16 @@ export class BackupSchedule {
 
 	async #order(): Promise<void> {
 		const { selfId, members, request, monotonic } = this.#ports;
-		const found = this.#mayBeRestored ? await this.#findNewest() : null;
-		if (found?.ok === false) {
-			this.#isRequested = false;
-			this.#fail(selfId, found);
+		const reports = await this.#reports();
+		const isChecked = monotonic() - (this.#checkedAt ?? NEVER) < CHECK_MILLISECONDS;
+		const found = isChecked ? null : await this.#findNewest([...reports.values()]);
+		// After one successful check, the other members can make backups even if the leader cannot reach the target.
+		if (this.#checkedAt === null) {
+			if (found?.ok === false) {
+				this.#failCheck(found);
+			}
 			return;
 		}
-		const reports = await this.#reports();
 		const able = members().filter(({ id }) => reports.has(id));
 		const member = chooseMaker(able, { selfId, failed: this.#failed });
 		const { restoreTestMs } = this.#settings;
@@ -271,6 +287,7 @@ export class BackupSchedule {
 		const restores = restoreTestMs > 0 && began >= this.#restoredBegan + restoreTestMs;
 		// Clear the flag before sending the order, so that a request that arrives in the meantime triggers another backup.
 		this.#isRequested = false;
+		this.#startsHistory = false;
 		this.#ordering = member;
 		const report = await request(member, restores ? 'make_and_restore' : 'make');
 		this.#ordering = '';

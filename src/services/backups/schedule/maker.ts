@@ -17,6 +17,8 @@ export interface MakerReport {
 	/** Milliseconds since the start of `good` and of the last test restore, on the monotonic clock. Older members report only the dates. */
 	readonly goodAgeMs?: number;
 	readonly restoredAgeMs?: number;
+	/** Absent in responses from older members. */
+	readonly storeIds?: readonly string[];
 	/** Present only if an import created this member's data directory. */
 	readonly marker?: RestoreMarker;
 	/** Present only if this member was once made the only member of its cluster. */

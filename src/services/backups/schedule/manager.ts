@@ -7,20 +7,22 @@
 import { parseObject } from '../../../base/json.ts';
 import { counter, gauge, type Metric } from '../../../base/metric.ts';
 import type { BackupSettings } from '../../../config/settings/backups.ts';
-import type { BackupLogState, BackupState } from '../../../protocol/interfaces/dashboard-state.ts';
+import type { BackupLogState, BackupRequest, BackupState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { Broadcast } from '../../../runtime/threads/broadcast.ts';
 import { heldPath } from '../../../storage/fs/held-directories.ts';
 import { VERIFY_FOLDER } from '../../../storage/store/work-folders.ts';
 import { SYSTEM_CLOCKS } from '../clock.ts';
 import { FORCED_MARKER, readRestoreMarker } from '../restores/marker.ts';
+import { StoreIds } from '../restores/store-ids.ts';
 import { type JobResults, type Outcome, runWork, type SentBackup, sendWork } from '../run.ts';
 import type { MakeJob } from '../work/make.ts';
+import { LeaderMonitor } from './follower.ts';
 import { BackupSchedule, type Order, type ScheduledMember, type SchedulePorts, type ScheduleState } from './leader.ts';
 import { assessLogArchive } from './log-health.ts';
 import { BackupMaker, type MakerReport } from './maker.ts';
 
-/** The first three return a MakerReport. `overview` and `want` (back up now) return the leader's BackupState. Never reuse a number. */
-const ORDERS = { report: 0, make: 1, make_and_restore: 2, overview: 3, want: 4 } as const;
+/** The first three return a MakerReport. The others return the leader's BackupState; `want` is `backup now`. Never reuse a number. */
+const ORDERS = { report: 0, make: 1, make_and_restore: 2, overview: 3, want: 4, want_new_history: 5 } as const;
 const TICK_MILLISECONDS_MAX = 1_000;
 /** The tick interval is at most this fraction of the backup interval. This matters in tests, which use very short backup intervals. */
 const TICK_SHARE = 0.1;
@@ -49,6 +51,8 @@ export class BackupManager {
 	readonly #ports: BackupManagerPorts;
 	readonly #maker: BackupMaker;
 	readonly #schedule: BackupSchedule;
+	readonly #monitor: LeaderMonitor;
+	readonly #storeIds: StoreIds;
 	readonly #timer: NodeJS.Timeout;
 	readonly #logStatus: Broadcast<'log_archive'>;
 	/** Fields that this member adds to its MakerReport. */
@@ -66,6 +70,7 @@ export class BackupManager {
 		const marker = readRestoreMarker(dataDirectory);
 		const forced = readRestoreMarker(dataDirectory, FORCED_MARKER);
 		this.#reportExtras = { ...(marker === null ? {} : { marker }), ...(forced === null ? {} : { forced }) };
+		this.#storeIds = new StoreIds(dataDirectory);
 		this.#logStatus = new Broadcast('log_archive', (log) => {
 			this.#reportExtras = { ...this.#reportExtras, log };
 		});
@@ -83,12 +88,23 @@ export class BackupManager {
 			isMigrated: () => ports.isMigrated?.() === true,
 			members,
 			request: (id, order) => this.#order(id, order),
-			findNewest: (evidence) => runWork<'newest'>({ task: 'newest', settings, clusterId, ...evidence }),
+			findNewest: (evidence) => {
+				this.#learn(evidence.storeIds);
+				return runWork<'newest'>({ task: 'newest', settings, clusterId, ...evidence });
+			},
 			revision: async () => ((await isCurrent()) && !this.#isClosed ? ports.revision() : null),
 			...SYSTEM_CLOCKS,
 			logger,
 		});
-		this.#timer = setInterval(() => void this.#schedule.tick(), Math.min(TICK_MILLISECONDS_MAX, TICK_SHARE * settings.intervalMs)).unref();
+		this.#monitor = new LeaderMonitor(settings.intervalMs, {
+			leader: () => (ports.leader() === selfId ? '' : ports.leader()),
+			report: (id) => this.#order(id, 'report'),
+			learn: (storeIds) => this.#learn(storeIds),
+			monotonic: SYSTEM_CLOCKS.monotonic,
+			logger,
+		});
+		const tick = (): void => void Promise.all([this.#schedule.tick(), this.#monitor.tick()]);
+		this.#timer = setInterval(tick, Math.min(TICK_MILLISECONDS_MAX, TICK_SHARE * settings.intervalMs)).unref();
 	}
 
 	/** Handles a request from another member. Returns an empty string for an unknown request or if there is no state to report. */
@@ -100,7 +116,8 @@ export class BackupManager {
 			case ORDERS.make_and_restore:
 				return JSON.stringify(this.#maker.begin(order === ORDERS.make_and_restore));
 			case ORDERS.want:
-				this.#schedule.requestBackup();
+			case ORDERS.want_new_history:
+				this.#schedule.requestBackup({ startsHistory: order === ORDERS.want_new_history });
 				return this.#overview();
 			case ORDERS.overview:
 				return this.#overview();
@@ -114,9 +131,9 @@ export class BackupManager {
 		return this.#schedule.state;
 	}
 
-	/** Fetches the leader's state, or null if no leader responds. If `wants` is true, also triggers a backup. */
-	async fetchState(wants: boolean): Promise<BackupState | null> {
-		const order = wants ? ORDERS.want : ORDERS.overview;
+	/** Fetches the leader's state, or null if no leader responds. */
+	async fetchState(request: BackupRequest): Promise<BackupState | null> {
+		const order = ORDERS[request];
 		const { leads, leader, queryMember } = this.#ports;
 		const json = leads() ? this.respond(order) : await queryMember(leader(), order);
 		const state = parse<BackupState>(json);
@@ -125,9 +142,9 @@ export class BackupManager {
 
 	metrics(): readonly Metric[] {
 		const { made, failed } = this.#maker.counts;
-		const seconds = (this.state?.ageMs ?? 0) / 1_000;
+		const ageMs = this.#ports.leads() ? (this.state?.ageMs ?? 0) : this.#monitor.unscheduledMs;
 		return [
-			...(this.#ports.leads() ? [gauge('quorate_backup_age_seconds', AGE_HELP, seconds, 'max')] : []),
+			...(ageMs === null ? [] : [gauge('quorate_backup_age_seconds', AGE_HELP, ageMs / 1_000, 'max')]),
 			gauge('quorate_backup_interval_seconds', 'Interval between backups (--backup-interval).', this.#options.settings.intervalMs / 1_000, 'max'),
 			counter('quorate_backups_made_total', 'Backups that this member has made and verified.', made),
 			counter('quorate_backups_failed_total', 'Backups that failed on this member.', failed),
@@ -142,7 +159,13 @@ export class BackupManager {
 	}
 
 	get #report(): MakerReport {
-		return { ...this.#maker.report, ...this.#reportExtras };
+		return { ...this.#maker.report, ...this.#reportExtras, storeIds: this.#storeIds.all };
+	}
+
+	#learn(storeIds: readonly string[]): void {
+		if (!this.#isClosed) {
+			this.#storeIds.add(storeIds);
+		}
 	}
 
 	/** Queries all members, because any of them may be the one that archives the log. */
@@ -182,7 +205,8 @@ export function storedBackups({ settings, dataDirectory }: Pick<BackupManagerOpt
 	};
 }
 
-const AGE_HELP = 'Time since the last successful backup started, or since the schedule started if there is none. Reported only by the leader.';
+const AGE_HELP =
+	'Time since the last successful backup started, or since the schedule started if there is none. Reported by the leader. If the leader has no backup options, the followers report for how long.';
 
 /** The JSON comes from a member of this cluster, so it is not validated. */
 function parse<T>(json: string | null): T | null {

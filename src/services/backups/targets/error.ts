@@ -10,6 +10,8 @@ export type TargetErrorKind =
 	| 'missing'
 	/** A setting is wrong, so retrying will not help. */
 	| 'settings'
+	/** The cluster's data does not continue the backups at the target, so only an operator can decide which to keep. */
+	| 'history'
 	/** No backup target is configured. */
 	| 'nowhere';
 

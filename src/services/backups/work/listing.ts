@@ -3,6 +3,7 @@ import { byState, historyOf, isAbandoned, lineageOf } from '../restores/lineage.
 import type { RecordedRestore } from '../restores/records.ts';
 import type { BackupTarget } from '../target.ts';
 import { isEncryptedName, unencryptedName } from '../targets/encryption.ts';
+import { TargetError } from '../targets/error.ts';
 import { readName } from './backup-name.ts';
 
 export interface ListedBackup {
@@ -38,6 +39,16 @@ export async function readBackups(raw: BackupTarget, folder: string, restores: r
 			.map((backup) => ({ ...backup, isAbandoned: isAbandoned(backup, lineage) }))
 			.sort(byState);
 	});
+}
+
+/** A member that lacks the cluster's key must not write the data to the target in plaintext. `backups` are those of one cluster, oldest first. */
+export function missingKeyError(backups: readonly PlacedBackup[], keyFile: string): TargetError | null {
+	const newest = backups.at(-1);
+	if (keyFile !== '' || newest?.isEncrypted !== true) {
+		return null;
+	}
+	const remedy = 'set it as on the other members, or use another --backup-target for unencrypted backups';
+	return new TargetError('settings', `the newest backup, ${newest.name}, is encrypted, but this member has no --backup-key-file: ${remedy}`);
 }
 
 export interface Dated {

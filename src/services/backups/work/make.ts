@@ -22,7 +22,7 @@ import { TargetError } from '../targets/error.ts';
 import { type OpenedTarget, openTarget } from '../targets/open.ts';
 import { folderOf, writeName } from './backup-name.ts';
 import { fetchBackup } from './fetch.ts';
-import { type Dated, lastDatedOf, type PlacedBackup, readBackups } from './listing.ts';
+import { type Dated, lastDatedOf, missingKeyError, type PlacedBackup, readBackups } from './listing.ts';
 import { BackupTracker, type ReportBackup } from './progress.ts';
 import { expiredAfterRestores } from './retention.ts';
 import { createThrottle, type Pause, withPauses } from './throttle.ts';
@@ -76,6 +76,10 @@ export async function makeBackup(job: MakeJob, { now, monotonic }: Clocks = SYST
 	try {
 		// Prune first, which may free space on a full target.
 		const backups = await prune(job, opened, { restores, now: now(), made: null });
+		const refusal = missingKeyError(backups, job.settings.keyFile);
+		if (refusal !== null) {
+			throw refusal;
+		}
 		const file = join(folder, 'snapshot.db');
 		const { digest, expected } = exportTo(file, job, tracker, pause);
 		const at = dateOf({ time, revision: expected.revision }, backups, restores);
@@ -190,7 +194,7 @@ interface Pruning {
 /** Removes this cluster's expired backups, including unencrypted ones made before a key was configured. Returns the remaining backups. */
 async function prune({ settings, clusterId }: MakeJob, { raw }: OpenedTarget, { restores, now, made }: Pruning): Promise<readonly PlacedBackup[]> {
 	const backups = await readBackups(raw, folderOf(clusterId), restores);
-	// If the cluster has lost its data, the backup that was made last does not have the highest revision.
+	// After a rollback under an older leader, the backup that was made last does not have the highest revision.
 	const spared = made ?? unencryptedName(lastDatedOf(backups)?.name ?? '');
 	const expired = new Set(expiredAfterRestores(backups, settings, now).filter(({ name }) => unencryptedName(name) !== spared));
 	for (const { name } of expired) {

@@ -7,12 +7,11 @@ import { readConfigFile } from '../../../config/file-on-disk.ts';
 import type { BackupTargetSettings } from '../../../config/settings/backups.ts';
 import { loadBackupTarget } from '../../../config/sources/borrowed.ts';
 import { ensureDirectory } from '../../../storage/fs/durable-files.ts';
-import { FOLDER, lastIndexesOf, parseName } from '../archive-names.ts';
 import { futureWarning, isInFuture } from '../clock.ts';
+import { checkHistory } from '../restores/history.ts';
 import { byState, lastRestoreAt } from '../restores/lineage.ts';
-import { isRecorded, type Recording, readRestores, readRestoresAndForced, recordRestore } from '../restores/records.ts';
+import { readRestores } from '../restores/records.ts';
 import type { ChosenBackup, FindNewestJob, GetJob, JobResults, ListJob, SendJob, TargetSource, VerifyJob } from '../run.ts';
-import type { BackupTarget } from '../target.ts';
 import { unencryptedName } from '../targets/encryption.ts';
 import { TargetError } from '../targets/error.ts';
 import { openTarget } from '../targets/open.ts';
@@ -25,43 +24,20 @@ import { NO_PAUSE } from './throttle.ts';
 const LATEST = 'latest';
 
 /** Ignores backups made before the last restore, so that the schedule backs up a restored cluster immediately. */
-export async function findNewest({ settings, clusterId, markers, forced, rolledBackTo }: FindNewestJob): Promise<JobResults['newest']> {
-	const { raw } = await openTarget(settings);
+export async function findNewest(job: FindNewestJob): Promise<JobResults['newest']> {
+	const { settings, clusterId } = job;
+	// A leader that lacks the key file can still order backups from the other members.
+	const { raw } = await openTarget({ ...settings, keyFile: '' });
 	const restores = await readRestores(raw, clusterId);
 	const all = await readBackups(raw, folderOf(clusterId), restores);
 	const backups = all.map(withoutSuffix);
-	const now = Date.now();
-	const recording = {
-		clusterId,
-		backups,
-		now,
-		markers: rolledBackTo === null ? markers : [{ importedAt: now, revision: rolledBackTo, stateAt: null }],
-	};
-	const isRestored = rolledBackTo !== null || !isRecorded(restores, recording);
-	if (isRestored) {
-		await record(raw, recording);
-	}
-	for (const marker of forced) {
-		const recorded = await readRestoresAndForced(raw, clusterId);
-		// The date is needed only if the member's data predates a restore. Otherwise, it would abandon the later chains of an idle cluster.
-		const stateAt = (marker.stateAt ?? 0) < lastRestoreAt(recorded) ? marker.stateAt : null;
-		const forcing = { ...recording, markers: [{ ...marker, stateAt }], isForced: true };
-		if (!isRecorded(recorded, forcing)) {
-			await record(raw, forcing);
-		}
-	}
-	if (isRestored) {
+	if (await checkHistory(raw, job, { restores, backups })) {
 		return null;
 	}
 	const newest = backups.findLast(
 		({ restoredAt, isEncrypted }) => restoredAt === lastRestoreAt(restores) && isEncrypted === (settings.keyFile !== ''),
 	);
 	return newest === undefined ? null : { ...newest, lastDated: lastDatedOf(all) };
-}
-
-async function record(raw: BackupTarget, recording: Recording): Promise<void> {
-	const archived = (await raw.list(FOLDER)).flatMap(({ name }) => parseName(unencryptedName(name)) ?? []);
-	await recordRestore(raw, recording, lastIndexesOf(archived));
 }
 
 /** Lists all backups at the target, including those of other clusters. Encrypted backups are listed even if no key is configured. */

@@ -75,6 +75,15 @@ test('backups: make: the new backup is kept even if others have a higher revisio
 	assert.deepEqual(storedBy(job), [name, other]);
 });
 
+test('backups: make: a member without the key adds no plaintext to encrypted backups', async () => {
+	const job = jobOfEmptyStore('no-key');
+	const encrypted = 'snapshots/a1/20260101T080000Z-r1-00000000.db.age';
+	fs.mkdirSync(path.join(job.settings.target, 'snapshots/a1'), { recursive: true });
+	fs.writeFileSync(path.join(job.settings.target, encrypted), '');
+	await assert.rejects(makeBackup(job, clocksAt(10)), /this member has no --backup-key-file/);
+	assert.deepEqual(storedBy(job), [encrypted]);
+});
+
 test('backups: make: backups that could not be read back do not displace a verified one', async (context) => {
 	const job = jobOfEmptyStore('unreadable', KEEP_ONE);
 	const { name } = await makeBackup(job, clocksAt(10));

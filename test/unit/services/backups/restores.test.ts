@@ -4,11 +4,13 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Index } from '../../../../src/base/brand.ts';
+import { completesEmptyQuorum } from '../../../../src/cli/lost-data.ts';
 import { chainName, nameOf } from '../../../../src/services/backups/archive-names.ts';
 import { chainsOf, chainsWithRevision } from '../../../../src/services/backups/pitr/catalog.ts';
 import { historyOf, isAbandoned, lineageOf, type Restore } from '../../../../src/services/backups/restores/lineage.ts';
 import type { RestoreMarker } from '../../../../src/services/backups/restores/marker.ts';
 import { readRestoresAndForced } from '../../../../src/services/backups/restores/records.ts';
+import type { RestoreEvidence } from '../../../../src/services/backups/run.ts';
 import { assessLogArchive } from '../../../../src/services/backups/schedule/log-health.ts';
 import { DirectoryTarget } from '../../../../src/services/backups/targets/directory.ts';
 import { writeName } from '../../../../src/services/backups/work/backup-name.ts';
@@ -62,13 +64,14 @@ class Target {
 	}
 
 	/** Does what a new leader does. */
-	async lead(markers: readonly RestoreMarker[], rolledBackTo: number | null = null): Promise<void> {
-		await findNewest({ task: 'newest', settings: this.#settings, clusterId: 'a1', markers, forced: [], rolledBackTo });
+	async lead(markers: readonly RestoreMarker[], more: Partial<RestoreEvidence> = {}): Promise<string | undefined> {
+		const evidence = { markers, forced: [], storeIds: ['first'], revision: 1_000, isSecondCheck: true, startsHistory: false, ...more };
+		return (await findNewest({ task: 'newest', settings: this.#settings, clusterId: 'a1', ...evidence }))?.name;
 	}
 
 	/** Does what a leader does after --force-new-cluster. Returns the name of the newest backup. */
-	async leadForced(forced: RestoreMarker, markers: readonly RestoreMarker[] = []): Promise<string | undefined> {
-		return (await findNewest({ task: 'newest', settings: this.#settings, clusterId: 'a1', markers, forced: [forced], rolledBackTo: null }))?.name;
+	leadForced(forced: RestoreMarker, markers: readonly RestoreMarker[] = []): Promise<string | undefined> {
+		return this.lead(markers, { forced: [forced] });
 	}
 
 	async restoredRevisions(): Promise<readonly number[]> {
@@ -153,12 +156,79 @@ test('backups: restores: a member that did not report its import before the rest
 	assert.deepEqual(await target.restoredRevisions(), [7]);
 });
 
-test('backups: restores: a revision below that of the newest backup is always recorded as a restore', async () => {
+const PAUSED = { kind: 'history' };
+
+/** A target whose cluster has made a backup of revision 8. */
+async function backedUp(): Promise<Target> {
+	const target = new Target();
+	await target.lead([]);
+	target.add(-1, 8);
+	return target;
+}
+
+test('backups: history: a rollback pauses backups, also after the revision has overtaken them', async () => {
+	const target = await backedUp();
+	await assert.rejects(target.lead([], { revision: 7 }), PAUSED);
+	await assert.rejects(target.lead([], { revision: 9 }), PAUSED);
+	assert.deepEqual(await target.listed(), [8]);
+});
+
+test('backups: history: a backup that was completed during the first check pauses nothing', async () => {
+	const target = await backedUp();
+	await assert.rejects(target.lead([], { revision: 7, isSecondCheck: false }), PAUSED);
+	assert.ok(await target.lead([], { revision: 8 }));
+});
+
+test('backups: history: another store with the same cluster ID is paused at any revision, even if it was forced', async () => {
+	const target = await backedUp();
+	for (const more of [{ revision: 1 }, { revision: 9 }, { revision: 2, forced: [marker(0, 2)] }]) {
+		await assert.rejects(target.lead([], { storeIds: ['other'], ...more }), PAUSED);
+	}
+	assert.deepEqual(await target.restoredRevisions(), []);
+});
+
+test('backups: history: the backups of an older version are continued by their store, after an empty one was paused', async () => {
+	const target = new Target();
+	const name = target.add(-1, 8);
+	await assert.rejects(target.lead([], { storeIds: ['empty'], revision: 1 }), PAUSED);
+	assert.equal(await target.lead([]), name);
+});
+
+test('backups: history: a cluster continues its backups while its members are replaced', async () => {
+	const target = await backedUp();
+	assert.ok(await target.lead([], { storeIds: ['first', 'second'] }));
+	assert.ok(await target.lead([], { storeIds: ['second'] }));
+});
+
+test('backups: history: a new history abandons the earlier backups, and pauses the earlier store', async () => {
+	const target = await backedUp();
+	await target.lead([], { storeIds: ['other'], revision: 9, startsHistory: true });
+	await target.lead([], { storeIds: ['other'], revision: 9 });
+	assert.deepEqual(await target.listed(), [-8]);
+	await assert.rejects(target.lead([]), PAUSED);
+});
+
+test('backups: history: forcing a member that lagged behind the backups needs no confirmation', async () => {
+	const target = await backedUp();
+	await target.lead([], { revision: 7, forced: [marker(0, 7)] });
+	assert.deepEqual(await target.listed(), [-8]);
+});
+
+test('backups: history: a second import of the same revision needs no confirmation, even if its clock is behind', async () => {
 	const target = new Target();
 	await target.lead([marker(-2, 7)]);
 	target.add(0.01, 8);
-	await target.lead([], 7);
+	await target.lead([marker(-3, 7)], { storeIds: ['second'], revision: 7 });
 	assert.deepEqual(await target.listed(), [-8]);
+});
+
+test('backups: history: an empty founder checks the target only if it completes a quorum without data', () => {
+	const peer = (name: string, more = {}) => ({ clusterId: 'a1', members: [{ id: '1', name, peerUrls: [] }], ...more });
+	const cases = [[], [peer('m1')], [peer('', { restoredState: 'a snapshot' })], [peer('')]];
+	assert.deepEqual(
+		[completesEmptyQuorum(1, 'a1', []), ...cases.map((reports) => completesEmptyQuorum(3, 'a1', reports))],
+		[true, false, false, false, true],
+	);
 });
 
 test('backups: restores: a forced cluster is recorded once, although the import of its members is already recorded', async () => {

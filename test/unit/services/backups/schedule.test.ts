@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Failed, Outcome, RestoreEvidence } from '../../../../src/services/backups/run.ts';
+import { LeaderMonitor } from '../../../../src/services/backups/schedule/follower.ts';
 import { BackupSchedule, chooseMaker, type Order } from '../../../../src/services/backups/schedule/leader.ts';
 import type { MakerReport } from '../../../../src/services/backups/schedule/maker.ts';
 import type { ListedBackup } from '../../../../src/services/backups/work/listing.ts';
@@ -37,7 +38,7 @@ class Fixture {
 		request: async (id, order) => this.respond(id, order),
 		findNewest: async (evidence) => {
 			this.evidence.push(evidence);
-			return (evidence.markers.length === 0 && evidence.rolledBackTo === null) || !this.found.ok ? this.found : { ok: true, value: null };
+			return evidence.startsHistory || (evidence.markers.length > 0 && this.found.ok) ? { ok: true, value: null } : this.found;
 		},
 		revision: async () => this.revision,
 		now: () => this.now,
@@ -212,14 +213,37 @@ test('backups: schedule: a restore is recorded with the markers of all members, 
 	assert.deepEqual([fixture.orders.length, fixture.evidence.at(-1)?.markers], [1, [later, marker]]);
 });
 
-test("backups: schedule: a backup ahead of the cluster's revision reveals a restore, unless the store is empty", async () => {
-	for (const revision of [1, 5]) {
-		const fixture = new Fixture();
-		fixture.revision = revision;
-		fixture.found = { ok: true, value: { name: 'abandoned', at: fixture.now, bytes: 1, revision: 9, clusterId: '1', isEncrypted: false } };
-		await fixture.pass(2);
-		assert.equal(fixture.orders.length, revision === 1 ? 0 : 1);
-	}
+const PAUSED: Failed = { ok: false, kind: 'history', reason: 'backups are paused' };
+
+test('backups: schedule: only a request for a new history ends a pause', async () => {
+	const fixture = new Fixture();
+	fixture.found = PAUSED;
+	await fixture.pass(100);
+	fixture.schedule.requestBackup();
+	await fixture.pass(2);
+	assert.deepEqual([fixture.orders, fixture.schedule.state?.problem?.kind], [[], 'history']);
+	fixture.schedule.requestBackup({ startsHistory: true });
+	await fixture.pass(1);
+	assert.equal(fixture.orders.length, 1);
+});
+
+test('backups: schedule: a request for a new history does not apply to a later pause', async () => {
+	const fixture = new Fixture();
+	fixture.schedule.requestBackup({ startsHistory: true });
+	await fixture.pass(2);
+	fixture.end('b', null);
+	fixture.found = PAUSED;
+	await fixture.pass(100);
+	assert.equal(fixture.orders.length, 1);
+});
+
+test('backups: schedule: a leader that loses access to the target still orders backups', async () => {
+	const fixture = new Fixture();
+	await fixture.pass(2);
+	fixture.end('b', null);
+	fixture.found = FULL;
+	await fixture.pass(65);
+	assert.equal(fixture.orders.length, 2);
 });
 
 const HOURS = 8 * 3_600_000;
@@ -265,20 +289,29 @@ test('backups: schedule: a backup of unknown age that is dated in the future is 
 
 test('backups: schedule: a check for a restore that could not run is repeated before the next backup', async () => {
 	const fixture = new Fixture();
-	fixture.found = { ok: true, value: stored(fixture.now, 9) };
 	fixture.revision = null;
-	await fixture.pass(1);
+	await fixture.pass(5);
+	assert.deepEqual(fixture.orders, []);
 	fixture.revision = 5;
 	await fixture.pass(1);
-	assert.deepEqual([fixture.evidence.at(-1)?.rolledBackTo, fixture.orders.length], [5, 1]);
+	assert.deepEqual([fixture.evidence.at(-1)?.revision, fixture.orders.length], [5, 1]);
 });
 
-test('backups: schedule: a cluster that lost its data starts a new history once it has data again', async () => {
-	const fixture = new Fixture();
-	fixture.found = { ok: true, value: stored(fixture.now, 9) };
-	fixture.revision = 1;
-	await fixture.pass(5);
-	fixture.revision = 5;
-	await fixture.pass(60);
-	assert.equal(fixture.evidence.at(-1)?.rolledBackTo, 5);
+test('backups: schedule: a follower reports a leader without backup options, but not one that misses a poll', async () => {
+	const lines: string[] = [];
+	let [time, responds] = [0, false];
+	const monitor = new LeaderMonitor(60_000, {
+		leader: () => 'a',
+		report: async () => (responds ? IDLE : null),
+		learn: () => {},
+		monotonic: () => time,
+		logger: { isEnabled: () => true, log: (level) => void lines.push(level) },
+	});
+	const ages = [];
+	for (responds of [false, true, false, false, false, false, true]) {
+		time += 5_000;
+		await monitor.tick();
+		ages.push(monitor.unscheduledMs);
+	}
+	assert.deepEqual([ages, lines], [[null, null, null, null, 10_000, 15_000, null], ['error']]);
 });
