@@ -1,5 +1,6 @@
 /** Connects scheduled backups to an API worker. Every worker serves the routes, and gets the state from worker 0, which runs the manager. */
 
+import { NO_MEMBER } from '../../base/brand.ts';
 import type { BackupSettings } from '../../config/settings/backups.ts';
 import { BACKUPS } from '../../net/peers/rpcs.ts';
 import { STATE_MILLISECONDS } from '../../net/peers/wiring.ts';
@@ -28,7 +29,8 @@ function openManager(settings: BackupSettings, { config, self, worker, readers, 
 		// No backups are scheduled during a migration. A backup omits the state of the migration, which is needed to replay later log entries.
 		leads: () => worker.leaderView.role === 'leader' && !migration.isForwarding,
 		isMigrated: () => migration.isStarted,
-		leader: () => members().find(({ slot }) => slot === worker.leaderView.leader)?.id ?? '',
+		// The store is not open yet during startup, when no leader is known.
+		leader: () => (worker.leaderView.leader === NO_MEMBER ? '' : (members().find(({ slot }) => slot === worker.leaderView.leader)?.id ?? '')),
 		members,
 		queryMember: async (id, order) => {
 			const member = members().find((each) => each.id === id);
