@@ -1,8 +1,10 @@
 /** Connects scheduled backups to an API worker. Every worker serves the routes, and gets the state from worker 0, which runs the manager. */
 
+import { NO_MEMBER } from '../../base/brand.ts';
 import type { BackupSettings } from '../../config/settings/backups.ts';
 import { BACKUPS } from '../../net/peers/rpcs.ts';
 import { STATE_MILLISECONDS } from '../../net/peers/wiring.ts';
+import type { BackupRequest } from '../../protocol/interfaces/dashboard-state.ts';
 import { backupRoutes } from '../../server/http/backups-route.ts';
 import type { ApiContext } from '../../server/wiring.ts';
 import { list } from '../../state/members/table.ts';
@@ -15,8 +17,8 @@ const QUERY_MILLISECONDS = 5_000;
 export function openBackups(settings: BackupSettings, context: ApiContext, migration: Migrations) {
 	const { config, workerId, worker, workers } = context;
 	const manager = workerId === 0 ? openManager(settings, context, migration) : null;
-	const query = workers.query('backups', (wants) => manager?.fetchState(wants) ?? null, QUERY_MILLISECONDS);
-	const fetchState = async (wants: boolean) => (await query(wants)).find((state) => state !== null) ?? null;
+	const query = workers.query('backups', (request) => manager?.fetchState(request) ?? null, QUERY_MILLISECONDS);
+	const fetchState = async (request: BackupRequest) => (await query(request)).find((state) => state !== null) ?? null;
 	return { manager, routes: backupRoutes({ ...storedBackups({ settings, dataDirectory: config.dataDir }), fetchState }, worker) };
 }
 
@@ -27,7 +29,8 @@ function openManager(settings: BackupSettings, { config, self, worker, readers, 
 		// No backups are scheduled during a migration. A backup omits the state of the migration, which is needed to replay later log entries.
 		leads: () => worker.leaderView.role === 'leader' && !migration.isForwarding,
 		isMigrated: () => migration.isStarted,
-		leader: () => members().find(({ slot }) => slot === worker.leaderView.leader)?.id ?? '',
+		// The store is not open yet during startup, when no leader is known.
+		leader: () => (worker.leaderView.leader === NO_MEMBER ? '' : (members().find(({ slot }) => slot === worker.leaderView.leader)?.id ?? '')),
 		members,
 		queryMember: async (id, order) => {
 			const member = members().find((each) => each.id === id);
