@@ -18,6 +18,9 @@ const PAUSE_MILLISECONDS = 500;
 export async function refuseIfKnown(config: Config, tls: PeerTls, own: { readonly memberId: string; readonly clusterId: string }): Promise<void> {
 	const responses = await queryAll(otherUrls(config), tls);
 	refuseIfFounded(own, responses.filter(isMemberList));
+	if (config.backups !== null) {
+		await (await import('./lost-data.ts')).refuseIfBackedUp(config, own.clusterId, responses.filter(isMemberList));
+	}
 }
 
 export interface JoinedMember extends MemberIdentity {

@@ -91,8 +91,8 @@ export async function serve(
 		requested: notice.stopping,
 		stop: async () => {
 			guard.stopScan();
-			await logArchive?.stop();
 			await supervisor.stop();
+			await logArchive?.stop();
 			await closeDirectory(directory, guard, logger);
 			logger.log('info', 'stopped');
 			exitWith(0);

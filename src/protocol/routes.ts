@@ -4,7 +4,7 @@ import type { Role } from '../config/settings/roles.ts';
 import type { ControlReply, NumberedRequest } from './control-messages.ts';
 import type { StoreMoved, StoreMoveSeen } from './defragment-messages.ts';
 import type { DiskChanged, QuorumFreeSpace, ReserveSpace, StorageStalled, StoreOverdue } from './disk-messages.ts';
-import type { BackupState, SlowLists } from './interfaces/dashboard-state.ts';
+import type { BackupRequest, BackupState, SlowLists } from './interfaces/dashboard-state.ts';
 import type { LeaseRequestMessage, LeaseResponseMessage, QuorumContact } from './lease-messages.ts';
 import type * as m from './messages.ts';
 import type { OffloadJob, OffloadResult } from './offload-jobs.ts';
@@ -137,7 +137,7 @@ export type SharedTimes = 'login failures' | 'login sources' | 'passwords' | 'wr
 /** The queries that an API worker can run on all API workers. */
 export interface WorkerQueries {
 	activity(): t.Activity;
-	backups(startsBackup: boolean): BackupState | null;
+	backups(request: BackupRequest): BackupState | null;
 	'slow calls'(): SlowLists;
 	'tenant requests'(): t.TenantRequests;
 	'v2 counts'(): Readonly<Record<'success' | 'fail' | 'watchers', number>>;
