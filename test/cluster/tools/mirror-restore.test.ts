@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { eventually } from '../../support/eventually.ts';
 import { blockWith } from '../../support/manual/shell-pages.ts';
 import { type Member, quorateCommand, startEtcd, startMember } from '../../support/members/member.ts';
@@ -22,7 +23,7 @@ const EQUAL_WITHIN_MS = 120_000;
 class Pair {
 	readonly source: Member;
 	readonly destination: Member;
-	readonly mirror: ServerProcess;
+	mirror: ServerProcess;
 	readonly #sourceUrl: string;
 
 	constructor(source: Member, destination: Member, sourceUrl: string) {
@@ -45,6 +46,18 @@ class Pair {
 	/** Runs the mirror until it exits by itself. */
 	runMirror(): Promise<RunResult> {
 		return run(this.mirror.spec.command, this.mirror.spec.args);
+	}
+
+	/** Expects the running mirror to exit without a change to the destination, and then follows the remedy that it names. */
+	async refusesUntilReplaced(held: Readonly<Record<string, string>>): Promise<void> {
+		const hasActed = async (): Promise<boolean> => /^Error/m.test(this.mirror.tail()) || !isDeepStrictEqual(await contentOf(this.destination), held);
+		await eventually(hasActed, { what: 'the mirror to exit', withinMs: EQUAL_WITHIN_MS });
+		assert.deepEqual(await contentOf(this.destination), held);
+		assert.equal((await this.mirror.ended).code, 1);
+		assert.match(this.mirror.tail(), /--replace/);
+		this.mirror = this.mirrorWith(['--replace']);
+		await this.mirror.start();
+		await this.becomesEqual();
 	}
 
 	async becomesEqual(): Promise<void> {
@@ -137,18 +150,17 @@ for (const [name, topology] of Object.entries(TOPOLOGIES)) {
 		const pair = await startPair(t, topology);
 		await forkSource(pair, () => pair.mirror.pause());
 		pair.mirror.resume();
-		await pair.becomesEqual();
+		await pair.refusesUntilReplaced({ '/app/a': 'abandoned', '/app/b': '1' });
 		await pair.source.client.put('/app/d', 'later');
 		await pair.becomesEqual();
 	});
 }
 
-test('mirror: restore: the status of a stopped mirror fails, and the next start repairs the destination', async (t) => {
+test('mirror: restore: the status of a stopped mirror fails, and so does its next start', async (t) => {
 	const pair = await startPair(t, { source: startEtcd });
 	await forkSource(pair, () => pair.mirror.stop());
 	assertRefused(await pair.status(), /the source was restored/);
-	await pair.mirror.start();
-	await pair.becomesEqual();
+	assertRefused(await pair.runMirror(), /the source's history has changed/);
 });
 
 test('mirror: restore: a restored destination catches up even though the source is idle', async (t) => {
@@ -163,14 +175,53 @@ test('mirror: restore: a restored destination catches up even though the source 
 test('mirror: restore: a source that has lost its data empties the destination only with --replace', async (t) => {
 	const pair = await startPair(t, { source: startEtcd });
 	await restoreMember(pair.source, null);
-	assert.equal((await pair.mirror.ended).code, 1);
-	assert.match(pair.mirror.tail(), /it has no keys under the prefix/);
 	assertRefused(await pair.status(), /the source was restored/);
-	assert.deepEqual(await contentOf(pair.destination), { '/app/a': '1', '/app/b': '1' });
-	const replacing = pair.mirrorWith(['--replace']);
-	await replacing.start();
-	await replacing.stop();
-	assert.deepEqual(await contentOf(pair.destination), {});
+	await pair.refusesUntilReplaced({ '/app/a': '1', '/app/b': '1' });
+});
+
+test('mirror: restore: a source that has lost its data and has taken a write is refused, also after a start with --replace', async (t) => {
+	const pair = await startPair(t, { source: startMember });
+	await pair.mirror.stop();
+	pair.mirror = pair.mirrorWith(['--replace']);
+	await pair.mirror.start();
+	pair.mirror.pause();
+	await restoreMember(pair.source, null);
+	await pair.source.client.put('/app/c', '1');
+	pair.mirror.resume();
+	await pair.refusesUntilReplaced({ '/app/a': '1', '/app/b': '1' });
+});
+
+test("mirror: restore: a source that has lost its data, and has compacted the mirror's revision since, is refused", async (t) => {
+	const pair = await startPair(t, { source: startEtcd });
+	pair.mirror.pause();
+	await restoreMember(pair.source, null);
+	for (let i = 0; i < 5; i++) {
+		await pair.source.client.put('/app/a', 'heartbeat');
+	}
+	await pair.source.client.put('/app/c', '1');
+	await pair.source.client.delete('/app/a');
+	await pair.source.client.compact((await pair.source.client.status()).revision);
+	pair.mirror.resume();
+	await pair.refusesUntilReplaced({ '/app/a': '1', '/app/b': '1' });
+});
+
+test('mirror: restore: a source that was restored with a small bump is not taken for a compacted one', async (t) => {
+	const pair = await startPair(t, { source: startMember });
+	const snapshot = await saveSnapshot(pair.source);
+	await pair.source.client.put('/app/c', 'only in the destination');
+	await pair.becomesEqual();
+	await restoreMember(pair.source, [snapshot], ['--bump-revision=1000', '--mark-compacted']);
+	await pair.refusesUntilReplaced({ '/app/a': '1', '/app/b': '1', '/app/c': 'only in the destination' });
+});
+
+test('mirror: writes to the destination during an outage survive a compaction of the source', async (t) => {
+	const pair = await startPair(t, { source: startEtcd });
+	await pair.mirror.stop();
+	await pair.destination.client.put('/app/c', 'only here');
+	await pair.source.client.compact(await pair.source.client.put('other', '1'));
+	const again = pair.mirror.start().catch(() => {});
+	await pair.refusesUntilReplaced({ '/app/a': '1', '/app/b': '1', '/app/c': 'only here' });
+	await again;
 });
 
 test('mirror: a deletion that etcd 3.4 drops by a compaction at its own revision still arrives', async (t) => {

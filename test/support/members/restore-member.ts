@@ -15,8 +15,15 @@ export async function saveSnapshot(member: Member): Promise<string> {
 	return file;
 }
 
-/** `source` is a snapshot file, or for quorate any source arguments of `quorate import`. If it is null, the member restarts without data. */
-export async function restoreMember(member: Member, source: readonly string[] | null): Promise<void> {
+/**
+ * `source` is a snapshot file, or for quorate any source arguments of `quorate import`. If it is null, the member restarts without data. Unless
+ * `bumpFlags` is given, quorate reuses revisions as etcd does, which is the harder case for clients.
+ */
+export async function restoreMember(
+	member: Member,
+	source: readonly string[] | null,
+	bumpFlags: readonly string[] = ['--bump-revision=0'],
+): Promise<void> {
 	await member.kill();
 	rmSync(member.dataDir, { recursive: true });
 	if (source !== null) {
@@ -25,7 +32,7 @@ export async function restoreMember(member: Member, source: readonly string[] | 
 		const { command, args } =
 			member.spec.command === 'etcd'
 				? { command: 'etcdctl', args: ['snapshot', 'restore', ...source, ...flags] }
-				: quorateCommand(['import', ...source, ...flags], 'launcher');
+				: quorateCommand(['import', ...source, ...flags, ...bumpFlags], 'launcher');
 		const { code, stderr } = await run(command, args, { env: { ETCDCTL_API: '3' } });
 		assert.equal(code, 0, stderr);
 	}

@@ -61,7 +61,7 @@ export const EXTRA_COMMANDS: readonly Command[] = [
 		flags: [
 			...DESTINATION_FLAGS,
 			{ name: 'listen-metrics-url', type: 'string', help: 'URL to serve /metrics and /health on, such as http://127.0.0.1:2391' },
-			{ name: 'replace', type: 'bool', help: 'overwrite and delete existing keys in the destination' },
+			{ name: 'replace', type: 'bool', help: 'overwrite and delete existing keys in the destination, at startup only' },
 			{ name: 'status', type: 'bool', help: "show the mirror's progress and exit" },
 		],
 		load: async () => (await import('../mirror/command.ts')).mirror,

@@ -1,7 +1,7 @@
 /** Merges two sorted key streams and yields the keys that differ. */
 import type { KeyValue } from './keyspace.ts';
 
-type Pages = AsyncIterable<readonly KeyValue[]>;
+export type Pages = AsyncIterable<readonly KeyValue[]>;
 
 /** Only mod revisions are compared, so the streams need not include values. */
 export async function* differingKeys(before: Pages, after: Pages): AsyncGenerator<Uint8Array, void, undefined> {
@@ -10,12 +10,12 @@ export async function* differingKeys(before: Pages, after: Pages): AsyncGenerato
 	}
 }
 
-/** `after` is null for a key that only the first stream has. */
+/** `before` and `after` are the key's entries in the two streams. Each is null if its stream lacks the key. */
 export async function* differingEntries(
 	before: Pages,
 	after: Pages,
 	isSame: (a: KeyValue, b: KeyValue) => boolean,
-): AsyncGenerator<{ readonly key: Uint8Array; readonly after: KeyValue | null }, void, undefined> {
+): AsyncGenerator<{ readonly key: Uint8Array; readonly before: KeyValue | null; readonly after: KeyValue | null }, void, undefined> {
 	const [left, right] = [entriesOf(before), entriesOf(after)];
 	try {
 		let a = (await left.next()).value;
@@ -23,7 +23,7 @@ export async function* differingEntries(
 		while (a !== null || b !== null) {
 			const order = a === null ? 1 : b === null ? -1 : Buffer.compare(a.key ?? EMPTY, b.key ?? EMPTY);
 			if (order !== 0 || !isSame(a ?? {}, b ?? {})) {
-				yield { key: (order > 0 ? b?.key : a?.key) ?? EMPTY, after: order < 0 ? null : b };
+				yield { key: (order > 0 ? b?.key : a?.key) ?? EMPTY, before: order > 0 ? null : a, after: order < 0 ? null : b };
 			}
 			a = order <= 0 ? (await left.next()).value : a;
 			b = order >= 0 ? (await right.next()).value : b;

@@ -1,8 +1,8 @@
 /** Computes the writes that make the destination match the source at a given revision. Both key ranges are read in order and merged. */
 
 import type { mvccpb } from '../../../protocol/etcdpb/generated/messages.js';
-import { differingEntries } from '../extras/differing-keys.ts';
-import { type KeyValue, newestRevision, readKeys } from '../extras/keyspace.ts';
+import { differingEntries, type Pages } from '../extras/differing-keys.ts';
+import { type KeyValue, readKeys } from '../extras/keyspace.ts';
 import { type KeyRange, prefixRange } from '../kv/range.ts';
 import { rawText } from '../raw-text.ts';
 import { isDeletion } from '../resumable-watch.ts';
@@ -25,18 +25,24 @@ export interface Clusters {
 
 const EMPTY = new Uint8Array();
 
-/** Compares the source at `revision` with the destination at revision `heldAt` (by default, the destination's current revision). */
-export async function* differences(
-	{ source, destination, prefixes }: Clusters,
-	revision: number,
-	heldAt?: number,
-): AsyncGenerator<Difference, void, undefined> {
-	const destinationRange = rangeOf(prefixes.to);
-	const wanted = read(source, rangeOf(prefixes.from), revision, (key) => renamed(prefixes, key));
-	const held = read(destination, destinationRange, heldAt ?? (await newestRevision(destination, destinationRange)), (key) => key);
-	for await (const { key, after } of differingEntries(held, wanted, (a, b) => Buffer.compare(a.value ?? EMPTY, b.value ?? EMPTY) === 0)) {
+/** Compares the source at `revision` with the destination at revision `heldAt`. */
+export async function* differences(clusters: Clusters, revision: number, heldAt: number): AsyncGenerator<Difference, void, undefined> {
+	const { held, wanted } = readBoth(clusters, revision, heldAt);
+	for await (const { key, after } of differingEntries(held, wanted, hasSameValue)) {
 		yield after === null ? deletionOf(key) : putOf(after);
 	}
+}
+
+/** `held` has the destination's keys. `wanted` has the source's keys, under their names in the destination. */
+export function readBoth({ source, destination, prefixes }: Clusters, revision: number, heldAt: number): Readonly<Record<'held' | 'wanted', Pages>> {
+	return {
+		held: read(destination, rangeOf(prefixes.to), heldAt, (key) => key),
+		wanted: read(source, rangeOf(prefixes.from), revision, (key) => renamed(prefixes, key)),
+	};
+}
+
+export function hasSameValue(a: KeyValue, b: KeyValue): boolean {
+	return Buffer.compare(a.value ?? EMPTY, b.value ?? EMPTY) === 0;
 }
 
 /** Returns the write that replicates a source event in the destination. */

@@ -11,6 +11,7 @@ import { EXIT, Failure } from '../failure.ts';
 import { KV, WATCH } from '../methods.ts';
 import type { Stream } from '../session.ts';
 import { type Clusters, type Difference, differenceOf, differences, isPositionKey, rangeOf } from './comparison.ts';
+import { findDataLoss } from './data-loss.ts';
 import { type Change, type GroupLimits, groupChanges, isReached, type Reached } from './groups.ts';
 import { IdleProgress } from './idle-progress.ts';
 import { type Lag, LagMeter } from './lag.ts';
@@ -21,7 +22,7 @@ import { hasKeys, readHead, type SourceHead, verify } from './verification.ts';
 export interface MirrorOptions {
 	readonly clusters: Clusters;
 	readonly limits: GroupLimits;
-	/** True if existing keys in the destination may be overwritten and deleted (--replace). */
+	/** True if existing keys in the destination may be overwritten and deleted at startup (--replace). */
 	readonly replaces: boolean;
 	readonly stop: AbortSignal;
 	readonly log: (line: string) => void;
@@ -58,16 +59,20 @@ export class Mirror {
 	/** Detects a restore of either cluster. Null while the mirror is not following the source. */
 	#monitor: RestoreMonitor | null = null;
 	#isDisconnected = false;
+	/** --replace applies until the mirror first follows the source. It is no consent to a loss that happens months later. */
+	#replaces: boolean;
 	#counts = { changes: 0, transactions: 0, comparisons: 0 };
 
 	constructor(options: MirrorOptions) {
 		const { clusters, stop, warn } = options;
 		this.#options = options;
+		this.#replaces = options.replaces;
 		this.#positions = new PositionStore(clusters.destination, clusters.prefixes.to, { warn, stop });
 	}
 
 	figures(): MirrorFigures {
-		const revision = this.#positions.position?.revision ?? 0;
+		const { position } = this.#positions;
+		const revision = position?.isWhole === true ? position.revision : 0;
 		return { revision, ...this.#lag.at(performance.now()), ...this.#counts, isFollowing: this.#monitor !== null };
 	}
 
@@ -126,18 +131,13 @@ export class Mirror {
 		if ((await this.#next(stream)) === null) {
 			return;
 		}
-		let head = await this.#pollHead();
-		this.#source = head.id;
-		const why = await this.#comparisonReason(head);
-		if (why !== null) {
-			log(`${why}: comparing all keys`);
-			head = await this.#compareAll();
-		}
+		const head = await this.#catchUp();
 		if (stop.aborted) {
 			return;
 		}
 		const { revision } = this.#reached;
 		this.#isDisconnected = false;
+		this.#replaces = false;
 		this.#lag.reached(revision);
 		this.#monitor = new RestoreMonitor(clusters, this.#positions, head, () => stream.cancel());
 		// Start at `revision`, not after it: etcd before 3.4.34 and 3.5.16 can silently omit a deletion at the start revision after a compaction.
@@ -177,10 +177,10 @@ export class Mirror {
 		return head;
 	}
 
-	/** Returns why a full comparison is needed, or null if the mirror can resume. Throws if keys would be overwritten without --replace. */
-	async #comparisonReason(head: SourceHead): Promise<string | null> {
-		const { clusters, replaces } = this.#options;
-		const position = await this.#positions.loadBetweenRevisions();
+	/** Returns why a full comparison is needed, or null if the mirror can resume. Throws if it could destroy data, unless --replace is set. */
+	async #comparisonReason(position: Position | null, head: SourceHead): Promise<string | null> {
+		const { clusters } = this.#options;
+		const replaces = this.#replaces;
 		const name = JSON.stringify(this.#positions.name);
 		const isSame = position?.source === this.#source && position.prefix === clusters.prefixes.from.toString('base64');
 		if (position !== null && !isSame && !replaces) {
@@ -197,45 +197,24 @@ export class Mirror {
 			await this.#rejectSelfMirror();
 			return 'a new mirror';
 		}
-		if (!position.isWhole) {
-			return 'the last comparison was interrupted';
+		const { revision, isWhole, changes } = position;
+		const { modified: writtenAt, loadedAt } = this.#positions;
+		const verdict = isWhole && changes === null ? await verify(clusters, { source: revision, destination: loadedAt }) : null;
+		if (verdict === 'equal') {
+			return null;
 		}
-		// A second mirror may have advanced the position since the head was read.
-		const newest = position.revision > head.revision ? (await this.#pollHead()).revision : head.revision;
-		if (position.revision > newest) {
-			await this.#rejectDataLoss();
-			return `the source was restored: it is at revision ${newest}, and the mirror was at ${position.revision}`;
+		const isDifferent = verdict === 'different';
+		const loss = replaces ? null : await findDataLoss(clusters, { position, writtenAt, loadedAt, head: head.revision, isDifferent });
+		if (loss !== null) {
+			const remedy = 'Save a snapshot of the destination, which may hold the only copy. Then use --replace to make it match the source';
+			throw new Failure(EXIT.error, `${loss}. ${remedy}`);
 		}
-		if (position.changes !== null) {
-			return `revision ${position.revision} was only partially written`;
+		if (verdict === null) {
+			return isWhole ? `revision ${revision} was only partially written` : 'the last comparison was interrupted';
 		}
-		const verdict = await verify(clusters, { source: position.revision, destination: this.#positions.loadedAt });
-		if (verdict === 'different') {
-			await this.#rejectDataLoss();
-			return `the destination differs from the source at revision ${position.revision}, as after a restore`;
-		}
-		return verdict === 'compacted' ? `the source or the destination has compacted the mirror's revision ${position.revision}` : null;
-	}
-
-	/**
-	 * Throws if a full comparison could destroy the only copy of some data, unless --replace is set. This can happen if the source was restarted empty,
-	 * or if clients have failed over to the destination.
-	 */
-	async #rejectDataLoss(): Promise<void> {
-		const { clusters, replaces } = this.#options;
-		const { source, destination, prefixes } = clusters;
-		if (replaces) {
-			return;
-		}
-		if (!(await hasKeys(source, prefixes.from)) && (await hasKeys(destination, prefixes.to))) {
-			const found = "the source's history has changed, and it has no keys under the prefix";
-			throw new Failure(EXIT.error, `${found}: use --replace to delete the destination's keys too`);
-		}
-		const { modified } = this.#positions;
-		// If no other mirror has moved the position, any key modified since the position was saved was written by another client.
-		if ((await hasKeys(destination, prefixes.to, modified)) && (await this.#positions.load()) !== null && this.#positions.modified === modified) {
-			throw new Failure(EXIT.error, 'another client has written to the mirrored keys of the destination: use --replace to undo its changes');
-		}
+		return isDifferent
+			? `the destination differs from the source at revision ${revision}, as after a restore`
+			: `the source or the destination has compacted the mirror's revision ${revision}`;
 	}
 
 	/**
@@ -261,15 +240,27 @@ export class Mirror {
 		}
 	}
 
-	/** Runs a full comparison. Returns the source's cluster ID and the revision that the destination now matches. */
-	async #compareAll(): Promise<SourceHead> {
+	/**
+	 * Runs a full comparison if one is needed, and returns the source's head. The comparison reads both clusters at the revisions that were checked for
+	 * data loss. Each attempt repeats that check, because a restore with a revision bump also shows as a compaction.
+	 */
+	async #catchUp(): Promise<SourceHead> {
 		for (let count = 1; ; count++) {
-			// A restore may have lowered the source's revision.
-			this.#lag = new LagMeter();
+			// Read the position first. A second mirror could otherwise advance it beyond the head.
+			const position = await this.#positions.loadBetweenRevisions();
+			const { loadedAt } = this.#positions;
 			const head = await this.#pollHead();
-			this.#counts.comparisons++;
+			this.#source = head.id;
 			try {
-				await this.#compareAt(head.revision);
+				const why = await this.#comparisonReason(position, head);
+				if (why !== null) {
+					this.#options.log(`${why}: comparing all keys`);
+					// A restore may have lowered the source's revision.
+					this.#lag = new LagMeter();
+					this.#lag.sample(head.revision, performance.now());
+					this.#counts.comparisons++;
+					await this.#compareAt(head.revision, loadedAt);
+				}
 				return head;
 			} catch (error) {
 				if (!isCompacted(error) || count === COMPARISONS_MAX) {
@@ -280,16 +271,16 @@ export class Mirror {
 		}
 	}
 
-	async #compareAt(revision: number): Promise<void> {
+	async #compareAt(revision: number, heldAt: number): Promise<void> {
 		const { clusters, limits, stop } = this.#options;
 		let batch: Difference[] = [];
 		let bytes = 0;
 		const end = async (): Promise<void> => {
-			await this.#commit(batch, this.#positionOf(NOTHING_REACHED, false));
+			await this.#commit(batch, this.#positionOf({ revision, changes: null }, false));
 			batch = [];
 			bytes = 0;
 		};
-		for await (const difference of differences(clusters, revision)) {
+		for await (const difference of differences(clusters, revision, heldAt)) {
 			if (batch.length === limits.changes || (batch.length > 0 && bytes + difference.bytes > limits.bytes)) {
 				await end();
 			}

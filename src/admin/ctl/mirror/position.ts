@@ -23,7 +23,7 @@ export interface Position extends Reached {
 	readonly source: string;
 	/** The source prefix, in base64. */
 	readonly prefix: string;
-	/** False while the initial copy or a full comparison of the keys is in progress. */
+	/** False while the initial copy or a full comparison of the keys is in progress. `revision` is then the one that is being copied. */
 	readonly isWhole: boolean;
 	/** When this position was written, according to the mirror's clock. */
 	readonly at: string;

@@ -4,7 +4,7 @@ import type { Clusters } from './comparison.ts';
 import { type Position, PositionStore } from './position.ts';
 import { readHead, verify } from './verification.ts';
 
-const REPAIR = 'A running mirror repairs this by comparing all keys; if no mirror is running, start one';
+const REPAIR = 'If no mirror is running, start one. It compares all keys, or exits if that could destroy the only copy of a key';
 
 export function showLag(revisions: number): string {
 	return `${revisions} ${revisions === 1 ? 'revision' : 'revisions'} behind`;

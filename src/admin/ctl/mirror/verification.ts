@@ -47,10 +47,9 @@ export async function verify(clusters: Clusters, revisions: { readonly source: n
 	}
 }
 
-/** True if a key under the prefix was last written after the revision `after`. Position keys are ignored. */
-export async function hasKeys(session: Session, prefix: Buffer, after = 0): Promise<boolean> {
+/** True if there is a key under the prefix. Position keys are ignored. */
+export async function hasKeys(session: Session, prefix: Buffer): Promise<boolean> {
 	const { key, end } = rangeOf(prefix);
-	const newer = after === 0 ? {} : { min_mod_revision: longFromNumber(after + 1) };
-	const { message } = await session.call(KV.range, { key, range_end: end, keys_only: true, limit: longFromNumber(KEYS_READ_MAX), ...newer });
+	const { message } = await session.call(KV.range, { key, range_end: end, keys_only: true, limit: longFromNumber(KEYS_READ_MAX) });
 	return message.kvs.some((kv) => !isPositionKey(kv.key ?? new Uint8Array()));
 }

@@ -1,0 +1,87 @@
+/**
+ * Decides whether a full comparison could destroy the only copy of some data. The comparison is safe if the source has only moved on from the state
+ * that the destination holds. etcd's API does not identify a history, and a restore with a revision bump looks like a compaction, so this file looks
+ * for the traces that another history leaves.
+ */
+import { RpcError } from '../../../clients/library/rpc-error.ts';
+import { differingEntries } from '../extras/differing-keys.ts';
+import type { KeyValue } from '../extras/keyspace.ts';
+import { MAINTENANCE } from '../methods.ts';
+import type { Session } from '../session.ts';
+import { type Clusters, hasSameValue, readBoth } from './comparison.ts';
+import { isTransient, type Position } from './position.ts';
+
+export interface Resumption {
+	readonly position: Position;
+	/** The destination's revisions at which the position was written, and read. */
+	readonly writtenAt: number;
+	readonly loadedAt: number;
+	/** The source's current revision. */
+	readonly head: number;
+	/** True if the source is known to have had other keys than the destination at the position. */
+	readonly isDifferent: boolean;
+}
+
+/** Half of the default bump of a restore. At 10,000 writes per second, a cluster needs 14 hours for this many revisions. */
+const REVISIONS_MISSED_MAX = 500_000_000;
+const CHANGED = "the source's history has changed";
+
+/** Returns why the destination may hold the only copy of a key that a full comparison would delete or overwrite, or null if the comparison is safe. */
+export async function findDataLoss(clusters: Clusters, resumption: Resumption): Promise<string | null> {
+	const { position, writtenAt, loadedAt, head } = resumption;
+	const { held, wanted } = readBoth(clusters, head, loadedAt);
+	const counts = { unchanged: 0, kept: 0, overwritten: 0, deleted: 0 };
+	let contradicts = resumption.isDifferent;
+	for await (const { before, after } of differingEntries(held, wanted, () => false)) {
+		const isSame = before !== null && after !== null && hasSameValue(before, after);
+		if (before !== null && !isSame && Number(before.mod_revision) > writtenAt) {
+			return 'another client has written to the mirrored keys of the destination';
+		}
+		contradicts ||= after !== null && !isSame && wasCopied(after, before !== null, position);
+		if (before !== null) {
+			counts[after === null ? 'deleted' : 'kept']++;
+			counts.overwritten += Number(after !== null && !isSame);
+			counts.unchanged += Number(isSame && Number(after?.mod_revision) <= position.revision);
+		}
+	}
+	if (counts.deleted + counts.overwritten === 0) {
+		return null;
+	}
+	const cause = await otherHistoryOf(clusters.source, resumption, contradicts);
+	const effect = `The mirror would delete ${counts.deleted} and overwrite ${counts.overwritten} keys of the destination`;
+	if (cause !== null) {
+		return `${CHANGED}: ${cause}. ${effect}`;
+	}
+	const isReplaced = counts.unchanged === 0 && counts.deleted > counts.kept;
+	return isReplaced ? `the source may have lost its data: it has none of the mirrored keys unchanged, and lacks most of them. ${effect}` : null;
+}
+
+/** True if the source's key is so old that the mirror must have copied it: its value if the destination has the key, and otherwise its creation. */
+function wasCopied({ create_revision, mod_revision }: KeyValue, isHeld: boolean, { revision, changes, isWhole }: Position): boolean {
+	return isWhole && Number(isHeld ? mod_revision : create_revision) <= (changes === null ? revision : revision - 1);
+}
+
+async function otherHistoryOf(source: Session, { position: { revision }, head }: Resumption, contradicts: boolean): Promise<string | null> {
+	if (head < revision) {
+		return `it is at revision ${head}, but the mirror was at ${revision}`;
+	}
+	if (contradicts) {
+		return `its keys at revision ${revision} differ from those of the destination`;
+	}
+	const hasJumped = head - revision > REVISIONS_MISSED_MAX || (await isAheadOfLog(source, revision));
+	return hasJumped ? `its revision has jumped from ${revision} to ${head}, as in a restore` : null;
+}
+
+/** Each revision takes a Raft entry, so only a bump can add more revisions than the log has ever had entries. */
+async function isAheadOfLog(source: Session, since: number): Promise<boolean> {
+	try {
+		const { header, raftIndex } = (await source.call(MAINTENANCE.status, {})).message;
+		return Number(header?.revision) - since > Number(raftIndex);
+	} catch (error) {
+		// Some versions of etcd allow this call only for root.
+		if (error instanceof RpcError && !isTransient(error)) {
+			return false;
+		}
+		throw error;
+	}
+}
