@@ -36,17 +36,10 @@ export function withStoredData<T>(context: Context, directory: string, work: (vi
 }
 
 function applyWal(context: Context, directory: string, checkpoint: ReadView): ReadView {
-	const { warn } = context;
 	try {
-		const walDirectory = findOwnWal(directory, warn);
-		if (walDirectory === null) {
-			return checkpoint;
-		}
+		const walDirectory = findOwnWal(directory);
 		if (isLogBehindStore({ directory, walDirectory })) {
-			warn(
-				'Warning: the WAL is older than the store, so it is damaged or was copied from a running member. The store can lack the writes of about the last 20 s.',
-			);
-			return checkpoint;
+			return withoutWal(context, directory, checkpoint, 'it is older than the store, so it is damaged or was copied from a running member');
 		}
 		const survivor = surveyDirectory(directory, () => walDirectory);
 		return survivor.last.index === survivor.applied.index ? checkpoint : applyEntries(context, survivor, checkpoint);
@@ -54,12 +47,19 @@ function applyWal(context: Context, directory: string, checkpoint: ReadView): Re
 		if (!(error instanceof FatalError || isSystemError(error))) {
 			throw error;
 		}
-		const consequence = hasCleanStop(directory)
-			? 'Using the store as the member saved it when it stopped.'
-			: 'Using only the store, which can lack the writes of about the last 20 s.';
-		warn(`Warning: cannot read the WAL (${reasonOf(error)}). ${consequence}`);
-		return checkpoint;
+		return withoutWal(context, directory, checkpoint, reasonOf(error));
 	}
+}
+
+/** Only a clean stop saves every applied write in the store. */
+function withoutWal({ warn }: Context, directory: string, checkpoint: ReadView, reason: string): ReadView {
+	if (!hasCleanStop(directory)) {
+		const loss = 'Without the WAL, the store can lack the acknowledged writes of about the last 20 s';
+		const remedy = "Use another member's directory or a backup, or add --skip-wal to accept that loss";
+		throw new Failure(EXIT.error, `cannot use the WAL: ${reason}. ${loss}. ${remedy}`);
+	}
+	warn(`Warning: cannot use the WAL: ${reason}. Using the store as the member saved it when it stopped.`);
+	return checkpoint;
 }
 
 function applyEntries({ flags, warn }: Context, survivor: Survivor, checkpoint: ReadView): ReadView {

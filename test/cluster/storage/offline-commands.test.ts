@@ -1,15 +1,16 @@
-/** etcdutl must see every acknowledged write in the directory of a killed member, or warn. */
+/** etcdutl must see every acknowledged write in the directory of a killed member, or fail. */
 // Tier: extended
 // Placement: own
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { cpSync, renameSync, rmSync, statSync } from 'node:fs';
+import { cpSync, renameSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 import { SILENT } from '../../../src/protocol/interfaces/logger.ts';
 import { beginCompaction } from '../../../src/state/mvcc/compaction.ts';
 import { readStoreState, writeStoreState } from '../../../src/state/mvcc/store-state.ts';
 import { openDaemonStore } from '../../../src/storage/store/daemon-store.ts';
+import { segmentsIn } from '../../../src/storage/wal/files/location.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { copyDataDirectory } from '../../support/members/clone.ts';
 import { withCluster } from '../../support/members/cluster.ts';
@@ -29,6 +30,10 @@ async function json(...argv: readonly string[]): Promise<Record<string, number>>
 	const { code, stdout, stderr } = await etcdutl(...argv, '-w', 'json');
 	assert.equal(code, 0, stderr);
 	return JSON.parse(stdout);
+}
+
+function assertRefused({ code, stdout, stderr }: RunResult): void {
+	assert.match(`${code} ${stdout}${stderr}`, /^1 Error: .*acknowledged writes.*add --skip-wal/);
 }
 
 async function putKeys({ client }: Member): Promise<void> {
@@ -68,7 +73,7 @@ describe('storage: offline commands: a killed member with a separate WAL directo
 	});
 
 	test("a copy does not get the later writes in the original's WAL", async () => {
-		assert.deepEqual(await json('hashkv', copy), await json('hashkv', copy, '--skip-wal'));
+		assertRefused(await etcdutl('hashkv', copy));
 	});
 
 	test('a copy that contains its WAL has the writes up to the time of the copy', async () => {
@@ -84,23 +89,40 @@ describe('storage: offline commands: a killed member with a separate WAL directo
 	test('a copy does not get the later writes once the original is gone either', async (t) => {
 		renameSync(dataDir, `${dataDir}-aside`);
 		t.after(() => renameSync(`${dataDir}-aside`, dataDir));
-		assert.deepEqual(await json('hashkv', copy), await json('hashkv', copy, '--skip-wal'));
+		assertRefused(await etcdutl('hashkv', copy));
 	});
 
-	test("a directory that was moved to another disk keeps every put after the warning's remedy", async () => {
+	test("a directory that was moved to another disk keeps every put after the error's remedy", async () => {
 		const moved = join(home, 'moved');
 		cpSync(dataDir, moved, WITHOUT_SOCKETS);
-		const [, from, to] = /copy (\/\S+) to (\S+)\.$/m.exec((await etcdutl('hashkv', moved)).stderr);
+		const [, from, to] = /copy (\/\S+) to (\S+)\. /.exec((await etcdutl('hashkv', moved)).stderr);
 		cpSync(from, to, WITHOUT_SOCKETS);
 		assert.equal((await json('hashkv', moved))['hash'], hash);
 	});
 
-	test('without the WAL, a command reads the store and warns of the missing writes', async () => {
-		renameSync(walDir, `${walDir}-lost`);
-		const { code, stdout, stderr } = await etcdutl('hashkv', dataDir);
-		assert.match(`${code} ${stderr}`, /^0 Warning: cannot read the WAL.*--wal-dir.*can lack the writes/);
-		assert.equal(stdout, (await etcdutl('hashkv', dataDir, '--skip-wal')).stdout);
+	test('a copy whose WAL is corrupt is refused', async () => {
+		const folder = join(copyWithWal, 'quorate.wal');
+		for (const segment of segmentsIn(folder)) {
+			truncateSync(join(folder, segment), 100);
+		}
+		assertRefused(await etcdutl('snapshot', 'status', copyWithWal));
 	});
+
+	test('without the WAL, a restore fails, and succeeds with the flag that it names', async () => {
+		renameSync(walDir, `${walDir}-lost`);
+		const restore = ['snapshot', 'restore', dataDir, `--data-dir=${home}/without-wal`];
+		assertRefused(await etcdutl(...restore));
+		assert.equal((await etcdutl(...restore, '--skip-wal')).code, 0);
+	});
+});
+
+test('storage: offline commands: a member that stopped cleanly has every put without its WAL', async () => {
+	const walDir = join(makeTempDirectory('offline'), 'wal');
+	const member = await startMember({ flags: { 'wal-dir': walDir } });
+	await putKeys(member);
+	await member.stop();
+	rmSync(walDir, { recursive: true });
+	assert.equal((await json('snapshot', 'status', member.dataDir))['totalKey'], KEYS);
 });
 
 test('storage: offline commands: snapshot status counts the puts that a killed follower had not recorded as committed', async () => {
@@ -140,7 +162,7 @@ describe('storage: offline commands: a leader whose last write reached no follow
 	});
 });
 
-test('storage: offline commands: a copy whose store was copied after its WAL has the puts in its store', async () => {
+test('storage: offline commands: a copy whose store was copied after its WAL needs --skip-wal', async () => {
 	const member = await startMember();
 	const copy = join(makeTempDirectory('offline'), 'copy');
 	copyDataDirectory(member, copy);
@@ -148,7 +170,8 @@ test('storage: offline commands: a copy whose store was copied after its WAL has
 	await member.stop();
 	rmSync(join(copy, 'store'), { recursive: true });
 	cpSync(join(member.dataDir, 'store'), join(copy, 'store'), WITHOUT_SOCKETS);
-	assert.equal((await json('snapshot', 'status', copy))['totalKey'], KEYS);
+	assertRefused(await etcdutl('snapshot', 'status', copy));
+	assert.equal((await json('snapshot', 'status', copy, '--skip-wal'))['totalKey'], KEYS);
 });
 
 test('storage: offline commands: defrag finishes a compaction that the member has only begun', async () => {
