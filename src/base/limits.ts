@@ -273,3 +273,6 @@ assert(PROPOSED_BYTES_MAX < PEER_QUEUE_BYTES_MAX, "a follower's proposals must f
 
 /** An RTT between members above this is slow, as in etcd's alert etcdMemberCommunicationSlow. */
 export const SLOW_RTT_MILLISECONDS = 150;
+
+/** The default increase of the revision in a restore. It must exceed the number of lost revisions, so that none is reused. */
+export const BUMP_REVISION = 1_000_000_000;

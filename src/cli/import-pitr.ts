@@ -1,6 +1,7 @@
 /** `quorate import --from TARGET`: point-in-time recovery (PITR) into a new data directory. services/backups/pitr/restore.ts does the restore. */
 
 import { FatalError } from '../base/exit-codes.ts';
+import { BUMP_REVISION } from '../base/limits.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
 import type { BaseName } from '../services/backups/archive-names.ts';
 import { readArchiverRecord, readCoverage } from '../services/backups/pitr/archiver-record.ts';
@@ -14,9 +15,27 @@ import { throttleProgress } from '../storage/etcd/import.ts';
 import type { ImportArguments } from './arguments/import.ts';
 import { bootstrapDirectory, directoryFlags } from './bootstrap-directory.ts';
 import { writeLine } from './fatal-exit.ts';
+import { bumpLine, defaultBump } from './import-bump.ts';
 import { warnOfNewClusterId } from './new-cluster-id.ts';
 
 type RestoreArguments = Extract<ImportArguments, { kind: 'import_recovery_point' }>;
+
+interface Attempt {
+	readonly bumpRevision: number;
+	readonly base?: BaseName;
+}
+
+type Bumped = Restored & Pick<Attempt, 'bumpRevision'>;
+
+/** The revision of a point in time is known only after the replay. Thrown if that revision needs another bump than the attempt has used. */
+class OtherBumpNeeded extends Error {
+	readonly bumpRevision: number;
+
+	constructor(bumpRevision: number) {
+		super(`the revision must be bumped by ${bumpRevision}`);
+		this.bumpRevision = bumpRevision;
+	}
+}
 
 /** Prints warnings and errors. They do not stop the restore, but the operator should see them. */
 const STDERR_LOGGER: Logger = {
@@ -42,7 +61,7 @@ export async function importRecoveryPoint(args: RestoreArguments): Promise<void>
 	}
 }
 
-async function restore({ config, point, withoutAuth, bumpRevision }: RestoreArguments, { target, raw }: OpenedTarget): Promise<Restored> {
+async function restore({ config, point, withoutAuth, bumpRevision }: RestoreArguments, { target, raw }: OpenedTarget): Promise<Bumped> {
 	const restores = await readRestoresAndForced(raw);
 	if (point === null) {
 		const covered = await readCoverage(target);
@@ -54,32 +73,41 @@ async function restore({ config, point, withoutAuth, bumpRevision }: RestoreArgu
 	const progress = throttleProgress((done, of) =>
 		writeLine(`quorate: replayed ${done.toLocaleString('en')} of ${of.toLocaleString('en')} log entries`),
 	);
-	const stateOf = ({ revision, hash, index, term }: Restored) => ({
-		source: `archived log at revision ${revision} with hash ${hash}, entry ${index} of term ${term}`,
-		bumpRevision,
+	const stateOf = (restored: Bumped) => ({
+		source: `archived log at revision ${restored.revision} with hash ${restored.hash}, entry ${restored.index} of term ${restored.term}`,
+		bumpRevision: restored.bumpRevision,
 		withoutAuth,
 	});
-	const attempt = (from: { readonly base?: BaseName }): Promise<Restored> =>
-		bootstrapDirectory(config, stateOf, (dataDirectory, founding) =>
-			restoreToPoint(
-				{ recoveryPoint: point, dataDirectory, founding, withoutAuth, bumpRevision, restores, ...from },
-				{ target, logger: STDERR_LOGGER, progress },
-			),
-		);
-	try {
-		return await attempt({});
-	} catch (error) {
-		if (error instanceof RevisionInOtherBase) {
-			return attempt({ base: error.base });
+	const attempt = async (options: Attempt, isBumpFinal: boolean): Promise<Bumped> => {
+		try {
+			return await bootstrapDirectory(config, stateOf, async (dataDirectory, founding) => {
+				const restored = await restoreToPoint(
+					{ recoveryPoint: point, dataDirectory, founding, withoutAuth, restores, ...options },
+					{ target, logger: STDERR_LOGGER, progress },
+				);
+				const needed = isBumpFinal ? options.bumpRevision : await defaultBump(config, restored.revision);
+				if (needed !== options.bumpRevision) {
+					throw new OtherBumpNeeded(needed);
+				}
+				return { ...restored, bumpRevision: needed };
+			});
+		} catch (error) {
+			if (error instanceof RevisionInOtherBase && options.base === undefined) {
+				return attempt({ ...options, base: error.base }, isBumpFinal);
+			}
+			if (error instanceof OtherBumpNeeded) {
+				return attempt({ ...options, bumpRevision: error.bumpRevision }, true);
+			}
+			throw error;
 		}
-		throw error;
-	}
+	};
+	return attempt({ bumpRevision: bumpRevision ?? BUMP_REVISION }, bumpRevision !== null);
 }
 
-function summary({ config }: RestoreArguments, { revision, hash, time }: Restored): string {
+function summary({ config }: RestoreArguments, { revision, hash, time, bumpRevision }: Bumped): string {
 	const last = time === null ? '' : `, last written at ${showTime(time)}`;
 	return `Restored revision ${revision}${last}, into ${config.dataDir}
 The hash of the keys, which must be the same on all machines: ${hash}
-Start the member with --name ${config.name} ${directoryFlags(config)} and the URLs of its cluster.
+${bumpLine(revision, bumpRevision)}Start the member with --name ${config.name} ${directoryFlags(config)} and the URLs of its cluster.
 `;
 }

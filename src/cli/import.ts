@@ -16,6 +16,7 @@ import { EtcdSnapshotFile } from '../storage/etcd/snapshot-file.ts';
 import { type ImportArguments, readImportArguments } from './arguments/import.ts';
 import { bootstrapDirectory, directoryFlags } from './bootstrap-directory.ts';
 import { printOrExit, writeLine } from './fatal-exit.ts';
+import { bumpLine, defaultBump } from './import-bump.ts';
 import { warnOfNewClusterId } from './new-cluster-id.ts';
 
 /** For this long after a restore, importing `latest` prints a warning: it may select a newer backup than the other members imported. */
@@ -87,18 +88,21 @@ export async function importFile(
 		const reader = withPathInErrors(args.file, () => new BboltFileReader(file));
 		const status = withPathInErrors(args.file, () => runToCompletion(inspectSnapshot(reader, reporter('checked'))));
 		const imported = args.withoutAuth ? { ...status, auth: null } : status;
-		const revision = await makeDirectory(args, reader, imported);
-		writeRestoreMarker(args.config.dataDir, { revision: storeRevisionOf(reader, status), ...origin });
-		return summary(args, imported, revision);
+		const revision = storeRevisionOf(reader, status);
+		const bump = args.bumpRevision ?? (await defaultBump(args.config, revision));
+		await makeDirectory(args, reader, imported, bump);
+		writeRestoreMarker(args.config.dataDir, { revision, ...origin });
+		return summary(args, imported, { revision, bump });
 	} finally {
 		file.close();
 	}
 }
 
 function makeDirectory(
-	{ config, file, bumpRevision, withoutAuth, leaseSeconds = 0 }: Extract<ImportArguments, { kind: 'import' }>,
+	{ config, file, withoutAuth, leaseSeconds = 0 }: Extract<ImportArguments, { kind: 'import' }>,
 	reader: BboltFileReader,
 	{ auth, records, revision, hash }: SnapshotStatus,
+	bumpRevision: number,
 ): Promise<number> {
 	const report = reporter('imported');
 	const compressesValues = config.valueCompression === 'zstd';
@@ -132,11 +136,15 @@ function reporter(what: string): Progress {
 	);
 }
 
-function summary({ config }: Extract<ImportArguments, { kind: 'import' }>, status: SnapshotStatus, revision: number): string {
+function summary(
+	{ config }: Extract<ImportArguments, { kind: 'import' }>,
+	status: SnapshotStatus,
+	{ revision, bump }: Readonly<Record<'revision' | 'bump', number>>,
+): string {
 	const { hash, totalKeys, records, leases, auth } = status;
 	return `Imported revision ${revision}: ${records} key records, ${leases} leases, into ${config.dataDir}
 ${auth === null ? '' : accessLine(auth)}Snapshot status, as etcdctl reports it: hash ${hash.toString(16)}, revision ${status.revision}, total keys ${totalKeys}
-Start the member with --name ${config.name} ${directoryFlags(config)} and the URLs of its cluster.
+${bumpLine(revision, bump)}Start the member with --name ${config.name} ${directoryFlags(config)} and the URLs of its cluster.
 `;
 }
 

@@ -127,7 +127,7 @@ test('snapshot: is consistent at one revision during concurrent writes', async (
 		const { revision } = await snapshotStatus(file);
 		assert.ok(revision >= before && revision <= later, `the snapshot has revision ${revision}, but was requested between ${before} and ${later}`);
 		const dataDir = join(directory, `busy-${i}`);
-		await importHere([file, '--data-dir', dataDir, '--name', 'm1']);
+		await importHere([file, '--data-dir', dataDir, '--name', 'm1', '--bump-revision=0']);
 		const member = await running(startMember({ dataDir }));
 		const [theirs, ours] = [await quorate.client.hashKv(revision), await member.client.hashKv(revision)];
 		assert.deepEqual(ours, theirs);
@@ -208,7 +208,7 @@ test('snapshot: an import restores v2 keys with their events and TTLs; etcd rest
 	const file = join(directory, 'v2.db');
 	await saveSnapshot(quorate, file);
 	const dataDir = join(directory, 'v2');
-	await importHere([file, '--data-dir', dataDir, '--name', 'm1']);
+	await importHere([file, '--data-dir', dataDir, '--name', 'm1', '--bump-revision=0']);
 	const after = await running(startMember({ dataDir }));
 	const readV2 = async (member: Member, path: string) =>
 		(await (await fetch(`${member.clientUrl}/v2/keys/${path}`)).text()).replace(/"ttl":\d+/g, '');

@@ -38,7 +38,7 @@ async function withMember(options: MemberOptions, check: (member: Member) => Pro
 
 async function withImported(source: readonly string[], check: (member: Member) => Promise<void>): Promise<void> {
 	const dataDir = path.join(makeTempDirectory('compat'), 'm1');
-	const { code, stderr } = await runImport([...source, '--data-dir', dataDir, '--name', 'm1']);
+	const { code, stderr } = await runImport([...source, '--data-dir', dataDir, '--name', 'm1', '--bump-revision=0']);
 	assert.equal(code, 0, stderr);
 	await withMember({ dataDir }, async (member) => {
 		await check(member);

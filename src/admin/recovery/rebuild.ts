@@ -22,9 +22,6 @@ import { forkPointOf } from './fork-point.ts';
 import { type LogPosition, type Replayed, replay } from './replay.ts';
 import { type Survivor, surveyDirectory } from './survivor.ts';
 
-/** The default increase of the revision. It must exceed the number of lost revisions, so that clients that saw them reload their caches. */
-export const BUMP_REVISION = 1_000_000_000;
-
 /** A survivor (a surviving data directory) and the path of its replacement. Both paths may be the same. */
 export interface Destination {
 	readonly survivor: Survivor;

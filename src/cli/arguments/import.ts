@@ -1,6 +1,7 @@
 /** Parses the command line of `quorate import`: the file, the command's own flags, and the server options that describe the new cluster. */
 
 import type { FlagValues } from '../../admin/ctl/flag-values.ts';
+import { BUMP_REVISION } from '../../base/limits.ts';
 import { checkSettings } from '../../config/check.ts';
 import type { Config } from '../../config/config.ts';
 import { toError } from '../../config/load.ts';
@@ -23,8 +24,8 @@ export type ImportArguments =
 			readonly file: string;
 			readonly skipHashCheck: boolean;
 			readonly withoutAuth: boolean;
-			/** The amount to add to the snapshot's revision. If it is above 0, all earlier revisions are marked as compacted. */
-			readonly bumpRevision: number;
+			/** The amount to add to the snapshot's revision. If it is above 0, all earlier revisions are marked as compacted. Null means the default. */
+			readonly bumpRevision: number | null;
 			/** If set, replaces the TTL of every lease. */
 			readonly leaseSeconds?: number;
 			readonly config: Config;
@@ -34,7 +35,7 @@ export type ImportArguments =
 			/** Null if neither --at nor --at-revision was given. */
 			readonly point: RecoveryPoint | null;
 			readonly withoutAuth: boolean;
-			readonly bumpRevision: number;
+			readonly bumpRevision: number | null;
 			readonly target: BackupTargetSettings;
 			readonly config: Config;
 	  };
@@ -73,9 +74,12 @@ archive at a backup target (point-in-time recovery; see --backup-log-interval). 
 founding member, with the same file or recovery point and the same --initial-cluster. Then start the
 members with the same flags.
 
-It imports keys with their revisions and history, leases, users and roles, the authentication setting,
+It imports keys with their revisions, leases, users and roles, the authentication setting,
 and v2 keys if quorate wrote the file. It does not import the members and alarms of the old cluster.
 Leases restart with their full TTL, except that point-in-time recovery keeps their remaining TTL.
+
+The cluster continues at a much higher revision, and its history is compacted, so that clients that have
+seen discarded writes reload their keys. To keep the revision and the history, add --bump-revision 0.
 
 Server options are also read from the configuration file. If there is no file, they are read from
 environment variables. A flag on the command line takes precedence.`,
@@ -113,14 +117,14 @@ environment variables. A flag on the command line takes precedence.`,
 		{
 			name: 'bump-revision',
 			type: 'uint',
-			default: '0',
+			default: String(BUMP_REVISION),
 			range: [0, BUMP_MAX],
-			help: 'Add this amount to the imported revision, to avoid reusing revisions that clients have already seen (for Kubernetes, use 1000000000). Requires --mark-compacted.',
+			help: 'Add this amount to the imported revision, and compact all earlier revisions. 0 keeps the revision and the history: use it only if no client has seen a later revision.',
 		},
 		{
 			name: 'mark-compacted',
 			type: 'bool',
-			help: 'Compact all earlier revisions, so that watches on them fail and restart. Requires --bump-revision.',
+			help: 'Accepted as in etcdutl. Every --bump-revision above 0 implies it.',
 		},
 	],
 };
@@ -131,8 +135,8 @@ export function readImportArguments(argv: readonly string[], sources = NO_SOURCE
 		return read;
 	}
 	const { flags, args } = read;
-	const bumpRevision = Number(flags.integer('bump-revision'));
-	if (bumpRevision > 0 !== flags.isOn('mark-compacted')) {
+	const bumpRevision = flags.isGiven('bump-revision') ? Number(flags.integer('bump-revision')) : null;
+	if (flags.isGiven('mark-compacted') && (bumpRevision !== 0) !== flags.isOn('mark-compacted')) {
 		return usageError(IMPORT, '--bump-revision (above 0) and --mark-compacted must be used together');
 	}
 	const pointFlags = Object.values(RECOVERY_POINT_FLAGS).filter((name) => flags.isGiven(name));

@@ -1,7 +1,8 @@
 /** The two operations with which the operator ends the loss of a quorum: rebuilding the cluster from one pod's data, and restoring a backup. */
 import { investigate } from '../../admin/recovery/findings.ts';
-import { BUMP_REVISION, rebuildCluster } from '../../admin/recovery/rebuild.ts';
+import { rebuildCluster } from '../../admin/recovery/rebuild.ts';
 import { FatalError } from '../../base/exit-codes.ts';
+import { BUMP_REVISION } from '../../base/limits.ts';
 import type { Config } from '../../config/config.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { isQuorumLost } from '../../services/statefulset/leader-plan.ts';
@@ -35,7 +36,7 @@ export async function restoreBackup(config: Config, from: string): Promise<void>
 	if (backups === null) {
 		throw new FatalError('bad_config', `${RESTORE_FROM}: ${JSON.stringify(from)} requires --backup-target`);
 	}
-	const options = { config, withoutAuth: false, bumpRevision: BUMP_REVISION };
+	const options = { config, withoutAuth: false, bumpRevision: null };
 	const point = readRecoveryPoint(new Map([['at', from]]));
 	await (point === null || typeof point === 'string'
 		? importBackup({ kind: 'import', file: from, skipHashCheck: false, ...options }, backups)

@@ -39,7 +39,8 @@ export function importCopy(workspace: Workspace, file: string, advance: Advance)
 			advance(Number(done), Number(total));
 		}
 	};
-	return workspace.start('the import', ['import', file, '--without-auth', `--lease-ttl=${LEASE_SECONDS}`, ...IDENTITY], onLine).ended;
+	return workspace.start('the import', ['import', file, '--without-auth', '--bump-revision=0', `--lease-ttl=${LEASE_SECONDS}`, ...IDENTITY], onLine)
+		.ended;
 }
 
 export class Copy {

@@ -55,7 +55,7 @@ test('import: a founder that imported a different snapshot exits and prints the 
 });
 
 test('import: a founder that was the only one to bump the revision exits', async () => {
-	await restore(m3, older, '--bump-revision=1000', '--mark-compacted');
+	await restore(m3, older, '--bump-revision=1000');
 	await assertRefused(m3);
 });
 

@@ -32,7 +32,7 @@ export async function covered(target: string): Promise<number> {
 }
 
 export async function restore(target: string, pointArgs: string, dataDir: string): Promise<{ readonly revision: number; readonly hash: number }> {
-	const { code, stdout, stderr } = await runImport(['--from', target, ...pointArgs.split(' '), '--data-dir', dataDir]);
+	const { code, stdout, stderr } = await runImport(['--from', target, ...pointArgs.split(' '), '--data-dir', dataDir, '--bump-revision=0']);
 	assert.equal(code, 0, stderr);
 	const [, revision, hash] = /revision (\d+)[\s\S]*machines: (\d+)/.exec(stdout) ?? [];
 	return { revision: Number(revision), hash: Number(hash) };

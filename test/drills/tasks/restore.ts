@@ -1,6 +1,7 @@
 /** The steps that all restores share. */
 import type { Drill } from '../drill.ts';
 import { page } from '../site/manual.ts';
+import { TESTED } from '../site/sandbox.ts';
 import type { Server } from '../site/server.ts';
 import { copyData, moveAside } from './directories.ts';
 import { newStrangers } from './strangers.ts';
@@ -16,6 +17,8 @@ export async function revisionHeldBy({ clients, operator }: Drill, server: Serve
 export async function restoreAll(drill: Drill, printed: string, revision: number, afterImport: readonly string[] = []): Promise<void> {
 	const { site, operator, clients, faults } = drill;
 	const recovery = page('recovery.md');
+	// etcdutl, and the import of earlier releases, bump the revision only with flags.
+	const bump = printed.includes('etcdutl') || TESTED !== 'current' ? ` ${recovery.inline('--mark-compacted')}` : '';
 	await operator.stop(site.members);
 	if (faults.needs('oldSite')) {
 		site.oldSite = await newStrangers(drill, (stranger, member) => copyData(drill, member, stranger));
@@ -25,7 +28,7 @@ export async function restoreAll(drill: Drill, printed: string, revision: number
 		// The error for a directory with data, as after an interrupted import, asks for an empty one.
 		const remedy = (output: string) =>
 			/exists|not empty|already|found data/.test(output) ? operator.changeFiles(server, `rm -r ${server.dataDir}`) : null;
-		await operator.perform(`${server.adapt(printed)} ${recovery.inline('--mark-compacted')}`, { on: server, remedy });
+		await operator.perform(`${server.adapt(printed)}${bump}`, { on: server, remedy });
 		for (const command of afterImport) {
 			await operator.changeFiles(server, server.adapt(command));
 		}

@@ -39,9 +39,9 @@ export function runImport(args: readonly string[]): Promise<RunResult> {
 	return run(command, commandArgs, { withinMs: IMPORT_WITHIN_MS });
 }
 
-/** Returns the command's standard output. */
+/** Keeps the revision and the history, so that they can be compared. Returns the command's standard output. */
 export async function importSnapshot(file: string, dataDir: string, more: readonly string[] = []): Promise<string> {
-	const { code, stdout, stderr } = await runImport([file, '--data-dir', dataDir, '--name', 'm1', ...more]);
+	const { code, stdout, stderr } = await runImport([file, '--data-dir', dataDir, '--name', 'm1', '--bump-revision=0', ...more]);
 	assert.equal(code, 0, stderr);
 	return stdout;
 }

@@ -147,7 +147,7 @@ quorate ctl --endpoints https://10.0.0.1:2379 --cacert ca.crt --user root snapsh
 			{
 				name: 'restore',
 				usage: `${FILE} [options]`,
-				short: "Restores a snapshot into a new cluster's data directory, like `quorate import`",
+				short: "Restores a snapshot into a new cluster's data directory; unlike `quorate import`, it keeps the revision",
 				flags: RESTORE_FLAGS,
 				load: async () => (await import('./snapshot.ts')).restore,
 			},

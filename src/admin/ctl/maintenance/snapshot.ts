@@ -185,6 +185,9 @@ export function withPathInErrors<T>(path: string, work: () => T): T {
 	}
 }
 
+/** These flags are always passed on, because their defaults differ from those of `quorate import`. */
+const ETCD_DEFAULTS: readonly string[] = ['bump-revision', 'mark-compacted'];
+
 /** Runs `quorate import` in a child process, because creating a data directory needs the server's code. */
 export async function restore(context: Context): Promise<void> {
 	const file = fileArgument(context, 'restore');
@@ -197,9 +200,12 @@ export async function restore(context: Context): Promise<void> {
 	}
 }
 
-/** Translates the flags of `snapshot restore` to those of `quorate import`. Under one of etcd's names, the default directory is etcd's. */
+/**
+ * Translates the flags of `snapshot restore` to those of `quorate import`. Under one of etcd's names, the default directory is etcd's. The revision
+ * is not bumped by default, because scripts for etcd compare it, and the hash, after a restore.
+ */
 export function importFlagsOf({ flags, root }: Context): readonly string[] {
-	const passed = RESTORE_FLAGS.filter(({ name, ignored }) => ignored === undefined && flags.isGiven(name));
+	const passed = RESTORE_FLAGS.filter(({ name, ignored }) => ignored === undefined && (flags.isGiven(name) || ETCD_DEFAULTS.includes(name)));
 	const importFlags = passed.map(({ name }) => `--${name}=${flags.shown(name)}`);
 	const hasEtcdDefault = root.name.startsWith('etcd') && flags.text('data-dir') === '';
 	return hasEtcdDefault ? [...importFlags, `--data-dir=${flags.text('name') || 'default'}.etcd`] : importFlags;

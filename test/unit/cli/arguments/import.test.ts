@@ -2,12 +2,19 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type ImportSources, readImportArguments } from '../../../../src/cli/arguments/import.ts';
 
-test('cli: import: --bump-revision and --mark-compacted require each other', () => {
-	const both = readImportArguments(['a.db', '--bump-revision', '1000', '--mark-compacted']);
-	assert.deepEqual(both.kind === 'import' && [both.file, both.bumpRevision], ['a.db', 1_000]);
-	for (const args of [['--bump-revision=1000'], ['--mark-compacted']]) {
-		const alone = readImportArguments(['a.db', ...args]);
-		assert.ok(alone.kind === 'error' && alone.line.includes('--bump-revision (above 0) and --mark-compacted'), JSON.stringify(alone));
+test('cli: import: --bump-revision needs no --mark-compacted', () => {
+	const bumpOf = (...args: readonly string[]): unknown => {
+		const read = readImportArguments(['a.db', ...args]);
+		return read.kind === 'import' ? read.bumpRevision : read;
+	};
+	const bumps = [bumpOf(), bumpOf('--bump-revision=0'), bumpOf('--bump-revision=1000'), bumpOf('--bump-revision', '1000', '--mark-compacted')];
+	assert.deepEqual(bumps, [null, 0, 1_000, 1_000]);
+});
+
+test('cli: import: --mark-compacted must not contradict --bump-revision', () => {
+	for (const args of [['--mark-compacted=false'], ['--bump-revision=0', '--mark-compacted']]) {
+		const read = readImportArguments(['a.db', ...args]);
+		assert.ok(read.kind === 'error' && read.line.includes('--bump-revision (above 0) and --mark-compacted'), JSON.stringify(read));
 	}
 });
 
