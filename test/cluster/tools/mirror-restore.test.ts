@@ -48,11 +48,15 @@ class Pair {
 		return run(this.mirror.spec.command, this.mirror.spec.args);
 	}
 
-	/** Expects the running mirror to exit without a change to the destination, and then follows the remedy that it names. */
+	/**
+	 * Expects the running mirror to exit and to leave the `held` keys as they are, and then follows the remedy that it names. New keys may arrive,
+	 * because etcd's proxy keeps the watch open during a restore.
+	 */
 	async refusesUntilReplaced(held: Readonly<Record<string, string>>): Promise<void> {
-		const hasActed = async (): Promise<boolean> => /^Error/m.test(this.mirror.tail()) || !isDeepStrictEqual(await contentOf(this.destination), held);
+		const left = async (): Promise<unknown> => Object.fromEntries(Object.entries(await contentOf(this.destination)).filter(([key]) => key in held));
+		const hasActed = async (): Promise<boolean> => /^Error/m.test(this.mirror.tail()) || !isDeepStrictEqual(await left(), held);
 		await eventually(hasActed, { what: 'the mirror to exit', withinMs: EQUAL_WITHIN_MS });
-		assert.deepEqual(await contentOf(this.destination), held);
+		assert.deepEqual(await left(), held);
 		assert.equal((await this.mirror.ended).code, 1);
 		assert.match(this.mirror.tail(), /--replace/);
 		this.mirror = this.mirrorWith(['--replace']);
