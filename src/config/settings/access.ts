@@ -1,7 +1,7 @@
 /** Browser access rules: the Host allowlist and CORS origins. net/listeners/origin-rules.ts enforces them. */
 
 export interface AccessSettings {
-	/** Allowed Host headers (--host-whitelist) in lowercase, or `*`. If empty, Host is checked only for browser requests to a loopback address. */
+	/** Allowed Host headers (--host-whitelist) in lowercase, or `*`. If empty, Host is checked only for browser requests. */
 	readonly hosts: readonly string[];
 	/** The hosts of this member's advertised client URLs. */
 	readonly ownHosts: readonly string[];

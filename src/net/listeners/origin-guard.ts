@@ -77,9 +77,8 @@ function hostRefusalOf(request: IncomingMessage, host: string | null, rules: Ori
 	return rules.hostRefusal(host, connectionKindOf(request.socket), isBrowser);
 }
 
-export function connectionKindOf(socket: { readonly localAddress?: string | undefined }): ConnectionKind {
-	const address = (socket.localAddress ?? '').replace(/^::ffff:/, '');
-	return { isPlaintext: secureSocketOf(socket) === null, isLoopback: address === '::1' || address.startsWith('127.') };
+export function connectionKindOf(socket: object): ConnectionKind {
+	return { isPlaintext: secureSocketOf(socket) === null };
 }
 
 export function hasBody({ headers }: IncomingMessage): boolean {

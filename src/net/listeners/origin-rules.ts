@@ -11,8 +11,6 @@ export type PortKind = 'client' | 'metrics' | 'peer';
 
 export interface ConnectionKind {
 	readonly isPlaintext: boolean;
-	/** True if the local address is a loopback address. Any web page that is open in a browser on this machine can reach it. */
-	readonly isLoopback: boolean;
 }
 
 export interface OriginHeaders {
@@ -63,10 +61,12 @@ export class OriginRules {
 		return isBrowser && this.isRebindingRisk(header, connection) ? { status: 403, text: unknownHost(header) } : null;
 	}
 
-	/** True if a plaintext request, over loopback or to the peer port, uses a host name that a third party could have registered. */
-	isRebindingRisk(header: string | null, { isPlaintext, isLoopback }: ConnectionKind): boolean {
-		const isChecked = isPlaintext && (isLoopback || this.#kind === 'peer');
-		if (!isChecked || header === null || this.#hosts.has(ANY)) {
+	/**
+	 * True if a plaintext request uses a host name that a third party could have registered. The local address does not matter: a browser can also reach
+	 * a private network, and a port that a container publishes on loopback.
+	 */
+	isRebindingRisk(header: string | null, { isPlaintext }: ConnectionKind): boolean {
+		if (!isPlaintext || header === null || this.#hosts.has(ANY)) {
 			return false;
 		}
 		const host = hostOf(header);

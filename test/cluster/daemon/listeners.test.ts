@@ -1,7 +1,9 @@
 /** Every listener of a member and of the proxy serves only its own services, rejects foreign web pages, and accepts other clients by any name. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect } from 'node:http2';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Agent, buildConnector, fetch } from 'undici';
 import { PEER_ROUTES, STREAM_PATHS } from '../../../src/net/peers/server.ts';
@@ -99,6 +101,18 @@ for (const [name, path] of Object.entries(PATHS)) {
 		assert.equal(response.status, 200, await response.text());
 	});
 }
+
+test('listeners: on an address that is not loopback, a page needs an advertised name, and other clients do not', async (t) => {
+	// A container's published port arrives on such an address. A Unix socket is one that every machine has.
+	const socketPath = join(makeTempDirectory('socket'), 'client');
+	const member = await startMember({ flags: { 'listen-client-urls': `unix://${socketPath}`, 'advertise-client-urls': 'http://m1:2379' } });
+	t.after(() => Promise.all([member.client.close(), member.kill()]));
+	const statusAt = async (headers: Record<string, string>) =>
+		(await once(request({ socketPath, path: '/dashboard/keys', headers, agent: false }).end(), 'response'))[0].resume().statusCode;
+	const pages = ['evil.example:2379', 'm1:2379', 'localhost:22379', '10.0.0.1:2379'].map((Host) => ({ ...REBOUND_PAGE, Host }));
+	const seen = await Promise.all([...pages, { host: 'alias.example', 'user-agent': 'curl/8' }].map(statusAt));
+	assert.deepEqual(seen, [403, 200, 200, 200, 200]);
+});
 
 for (const name of ['client', 'proxy', 'TLS proxy']) {
 	test(`listeners: ${name}: gRPC clients may use any host name`, async () => {

@@ -4,9 +4,8 @@ import { test } from 'node:test';
 import type { AccessSettings } from '../../../../src/config/settings/access.ts';
 import { type ConnectionKind, type OriginHeaders, OriginRules } from '../../../../src/net/listeners/origin-rules.ts';
 
-const LOOPBACK: ConnectionKind = { isPlaintext: true, isLoopback: true };
-const NETWORK: ConnectionKind = { isPlaintext: true, isLoopback: false };
-const TLS: ConnectionKind = { isPlaintext: false, isLoopback: true };
+const PLAINTEXT: ConnectionKind = { isPlaintext: true };
+const TLS: ConnectionKind = { isPlaintext: false };
 const CURL: OriginHeaders = { method: 'PUT', host: '127.0.0.1:2379', origin: null, fetchSite: null, fetchMode: null, fetchDest: null };
 
 function rules(settings: Partial<AccessSettings> = {}): OriginRules {
@@ -24,8 +23,8 @@ for (const host of [
 	'db.example.com:80',
 	'desk7',
 ]) {
-	test(`access: host: ${host} is allowed on loopback`, () => {
-		assert.equal(rules().hostRefusal(host, LOOPBACK), null);
+	test(`access: host: ${host} is allowed`, () => {
+		assert.equal(rules().hostRefusal(host, PLAINTEXT), null);
 	});
 }
 
@@ -40,32 +39,31 @@ for (const host of [
 	'a:b:c',
 	'',
 ]) {
-	test(`access: host: ${JSON.stringify(host)} is rejected on loopback, even without a whitelist`, () => {
-		assert.equal(rules().hostRefusal(host, LOOPBACK)?.status, 403);
+	test(`access: host: ${JSON.stringify(host)} is rejected, even without a whitelist`, () => {
+		assert.equal(rules().hostRefusal(host, PLAINTEXT)?.status, 403);
 	});
 }
 
 test('access: host: a request without a Host header is allowed', () => {
-	assert.equal(rules().hostRefusal(null, LOOPBACK), null);
+	assert.equal(rules().hostRefusal(null, PLAINTEXT), null);
 });
 
-test('access: host: without a whitelist, any name is allowed over the network or TLS', () => {
-	assert.equal(rules().hostRefusal('evil.example', NETWORK), null);
+test('access: host: without a whitelist, any name is allowed over TLS', () => {
 	assert.equal(rules().hostRefusal('evil.example', TLS), null);
 });
 
 test('access: host: a whitelist applies to all plaintext connections, and allows only its own names', () => {
 	const listed = rules({ hosts: ['db.example.org', '::1'] });
-	assert.equal(listed.hostRefusal('DB.example.org:2379', NETWORK), null);
-	assert.equal(listed.hostRefusal('[::1]:2379', LOOPBACK), null);
+	assert.equal(listed.hostRefusal('DB.example.org:2379', PLAINTEXT), null);
+	assert.equal(listed.hostRefusal('[::1]:2379', PLAINTEXT), null);
 	for (const host of ['evil.example', 'localhost', '127.0.0.1:2379', null]) {
-		assert.equal(listed.hostRefusal(host, NETWORK)?.status, 421, String(host));
+		assert.equal(listed.hostRefusal(host, PLAINTEXT)?.status, 421, String(host));
 	}
 	assert.equal(listed.hostRefusal('evil.example', TLS), null);
 });
 
 test('access: host: * turns the check off', () => {
-	assert.equal(rules({ hosts: ['*'] }).hostRefusal('evil.example', LOOPBACK), null);
+	assert.equal(rules({ hosts: ['*'] }).hostRefusal('evil.example', PLAINTEXT), null);
 });
 
 const PAGES: readonly (readonly [what: string, claims: Partial<OriginHeaders>, isRefused: boolean])[] = [
@@ -112,5 +110,5 @@ test('access: cors: only a listed origin is allowed and gets the CORS header', (
 
 test('origin rules: the peer port rejects a rebound page on every address, despite wildcards', () => {
 	const peer = new OriginRules({ hosts: ['*'], ownHosts: [], origins: ['*'] }, 'Desk7', 'peer');
-	assert.equal(peer.hostRefusal('evil.example:2380', { isPlaintext: true, isLoopback: false }, true)?.status, 403);
+	assert.equal(peer.hostRefusal('evil.example:2380', PLAINTEXT, true)?.status, 403);
 });
