@@ -131,11 +131,10 @@ function certificateRule(values: Values, use: Use): BrokenRule | null {
 	return null;
 }
 
-/** Requires a CA file for options that verify certificates. As in etcd, client-cert-auth without one uses the system's CAs, except with auto-tls. */
+/** Requires a CA file for options that verify certificates. etcd falls back to the system's CAs, from which anyone can get a certificate. */
 function authorityRule(values: Values, use: Use): BrokenRule | null {
-	const { auth, auto, cert, ca, crl, hosts, names } = NAMES[use];
-	const isSelfSigned = values[auto] && values[cert] === '';
-	if (values[ca] !== '' || (values[auth] && !isSelfSigned)) {
+	const { auth, ca, crl, hosts, names } = NAMES[use];
+	if (values[ca] !== '') {
 		return null;
 	}
 	const needing = ([auth, crl, hosts, names] as const).find((option) => values[option] !== '' && values[option] !== false);
@@ -174,21 +173,19 @@ function listenerWarnings(values: Values): string[] {
 		// Do not warn about --listen-metrics-urls, whose purpose is to serve plaintext metrics alongside a TLS client port.
 		const listeners = LISTEN[use].filter((option) => option !== 'listen-metrics-urls');
 		const plaintext = values[cert] === '' && !values[auth] ? [] : listeners.flatMap((option) => values[option].filter((url) => !isSecureUrl(url)));
-		const systemCaWarning = `--${auth}: accepts any certificate from a CA that the system trusts: set --${ca} to trust only your own`;
-		const open = values[cert] !== '' && values[auth] && values[ca] === '' ? [systemCaWarning] : [];
 		const ignored = plaintext.map((url) => {
 			const without = values[auth] ? 'client cert auth is ignored for this url' : 'key and cert files are ignored for it';
 			return `scheme is http or unix while ${values[cert] === '' ? `--${auth} is given` : 'key and cert files are present'}: ${without} (${url})`;
 		});
 		const isCaUnused = values[ca] !== '' && values[cert] === '' && !values[auth] && !listeners.some((option) => values[option].some(isSecureUrl));
 		const unverified = isCaUnused ? [`--${ca}=${values[ca]}: no ${use} URL uses TLS, so incoming connections need no certificate`] : [];
-		return [...open, ...ignored, ...unverified];
+		return [...ignored, ...unverified];
 	});
 }
 
 /** `values` must already be validated. */
 export function tlsSettingsOf(values: Values, use: Use): TlsSettings {
-	const { cert, key, auth, ca, crl, names, hosts, auto, dialCert, dialKey } = NAMES[use];
+	const { cert, key, ca, crl, names, hosts, auto, dialCert, dialKey } = NAMES[use];
 	const read = readCipherSuites(splitList(values['cipher-suites']));
 	assert(read.ok, 'invalid --cipher-suites passed validation');
 	return {
@@ -200,7 +197,7 @@ export function tlsSettingsOf(values: Values, use: Use): TlsSettings {
 		trustedCaFile: values[ca],
 		crlFile: values[crl],
 		isSelfSigned: values[auto] && values[cert] === '',
-		requiresCertificate: values[ca] !== '' || values[auth],
+		requiresCertificate: values[ca] !== '',
 		allowedNames: splitList(values[names]),
 		allowedHosts: splitList(values[hosts]),
 		checksAddress: use === 'peer' && !values['peer-skip-client-san-verification'],

@@ -17,7 +17,7 @@ export const SECURITY_OPTIONS = {
 	'client-cert-auth': {
 		type: 'boolean',
 		default: false,
-		help: 'Require a client certificate signed by a CA in --trusted-ca-file or, if that is not set, by a CA that the system trusts.',
+		help: 'Require a client certificate signed by a CA in --trusted-ca-file, which must be set.',
 	},
 	'trusted-ca-file': {
 		type: 'text',
@@ -54,7 +54,7 @@ export const SECURITY_OPTIONS = {
 	'peer-client-cert-auth': {
 		type: 'boolean',
 		default: false,
-		help: 'Require peers to present a certificate signed by a CA in --peer-trusted-ca-file or, if that is not set, by a CA that the system trusts.',
+		help: 'Require peers to present a certificate signed by a CA in --peer-trusted-ca-file, which must be set.',
 	},
 	'peer-trusted-ca-file': {
 		type: 'text',
@@ -146,7 +146,7 @@ export const SECURITY_OPTIONS = {
 	'host-whitelist': {
 		type: 'text',
 		default: '',
-		help: "Comma-separated host names accepted in plaintext HTTP requests, to prevent DNS rebinding. '*' accepts all. By default, any host is accepted, with one exception: a browser request over loopback must have a Host header of localhost, an IP address, or a name in --advertise-client-urls.",
+		help: "Comma-separated host names accepted in plaintext HTTP requests, to prevent DNS rebinding. '*' accepts all. By default, any host is accepted, with one exception: a browser request must have a Host header of localhost, an IP address, or a name in --advertise-client-urls.",
 	},
 } as const satisfies Record<string, OptionSpec>;
 

@@ -218,9 +218,16 @@ function clientOptions({ url, tls, timeoutMilliseconds, takeSocket }: PeerReques
 function connector(tls: PeerTls, { socketPath, target }: Endpoint, timeout: number): buildConnector.connector {
 	return (options, done) => {
 		const path = socketPath === null ? {} : { socketPath };
-		const secure = tls === null ? { anchors: null } : dialOptions(tls);
+		const serials: string[] = [];
+		const secure = tls === null ? { anchors: null } : dialOptions(tls, (chain) => serials.push(...chain));
 		const addresses = { lookup: lookupPeer, autoSelectFamily: true, autoSelectFamilyAttemptTimeout: Math.ceil(ADDRESS_SHARE * timeout) };
-		makeConnector({ timeout, ...addresses, ...path, ...secure })({ ...options, ...target }, done);
+		makeConnector({ timeout, ...addresses, ...path, ...secure })({ ...options, ...target }, (...result) => {
+			const [, socket] = result;
+			if (socket) {
+				tls?.closeWhenRevoked(socket, serials);
+			}
+			done(...result);
+		});
 	};
 }
 

@@ -111,41 +111,39 @@ export function acceptorOf(server: Server, isTlsOnly: boolean): TlsAcceptor {
 	};
 }
 
-async function verifyClient(
-	socket: TLSSocket,
-	presented: PresentedChain | null,
-	{ settings }: TlsMaterial,
-	loaded: LoadedTls,
-): Promise<string | null> {
+async function verifyClient(socket: TLSSocket, presented: PresentedChain | null, material: TlsMaterial, loaded: LoadedTls): Promise<string | null> {
 	if (presented === null) {
 		return 'the client certificate is missing';
 	}
+	const { settings } = material;
 	const { leaf, errorCode } = presented;
-	const refusal = refusalOfChain(presented, loaded) ?? refusalOfNames(leaf, settings);
+	const untrusted = refusalOfChain(presented, loaded);
+	const serials = untrusted !== null || settings.crlFile === '' ? [] : serialsOf(presented, loaded);
+	const refusal = untrusted ?? refusalOfSerials(serials, loaded.revoked) ?? refusalOfNames(leaf, settings);
 	if (refusal !== null) {
 		return refusal;
 	}
+	material.closeWhenRevoked(socket, serials);
 	provideNames(socket, leaf.raw, errorCode === null ? loaded.issuers : null);
 	const { remoteAddress } = socket;
 	// Only the client of a Unix socket has no address (startHandshake).
 	return settings.checksAddress && remoteAddress !== undefined ? refusalOfAddress(leaf, remoteAddress, SYSTEM_LOOKUPS) : null;
 }
 
-function refusalOfChain({ leaf, others, errorCode }: PresentedChain, { anchors, issuers, revoked }: LoadedTls): string | null {
+function refusalOfChain({ leaf, others, errorCode }: PresentedChain, { anchors }: LoadedTls): string | null {
 	if (hasUnsupportedCurve(leaf)) {
 		return `the client certificate was rejected: ${UNSUPPORTED_CURVE}`;
 	}
-	if (errorCode === null && revoked.size === 0) {
-		return null;
-	}
-	const [sent, now] = [others(), Date.now()];
-	const untrusted = errorCode === null ? null : anchors.refusalOf([leaf, ...sent], { usage: 'clientAuth', now });
-	if (untrusted !== null) {
-		return `the client certificate was rejected: ${errorCode === UNSPECIFIED_CODE ? untrusted : `${errorCode} (${untrusted})`}`;
-	}
-	const serials = [leaf, ...(errorCode === null ? issuers.above(leaf, now) : [])].map(({ serialNumber }) => serialNumber);
+	const untrusted = errorCode === null ? null : anchors.refusalOf([leaf, ...others()], { usage: 'clientAuth', now: Date.now() });
+	return untrusted === null
+		? null
+		: `the client certificate was rejected: ${errorCode === UNSPECIFIED_CODE ? untrusted : `${errorCode} (${untrusted})`}`;
+}
+
+function serialsOf({ leaf, others, errorCode }: PresentedChain, { issuers }: LoadedTls): readonly string[] {
+	const serials = [leaf, ...(errorCode === null ? issuers.above(leaf, Date.now()) : [])].map(({ serialNumber }) => serialNumber);
 	// As in etcd, every certificate that a client has sent counts, even one that is not needed for the chain.
-	return refusalOfSerials([...serials, ...sent.map(serialOfCertificate)], revoked);
+	return [...serials, ...others().map(serialOfCertificate)];
 }
 
 /** The leaf is parsed again on demand, so that an open connection keeps only its bytes. `issuers` is null if OpenSSL has not verified the chain. */

@@ -1,16 +1,16 @@
 /**
  * Loads and hot-reloads certificates, keys, CAs and revocation lists (CRLs). As in etcd, the files are checked before each handshake, so rotation
- * needs no restart and does not affect open connections. Each key pair, the CA file and the CRL is a part that reloads separately.
+ * needs no restart. Only a revocation affects open connections. Each key pair, the CA file and the CRL is a part that reloads separately.
  * If a part's new files are unusable, the error is logged and its old content stays in use.
  */
 
 import { constants, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import type { Duplex } from 'node:stream';
 import {
 	type ConnectionOptions,
 	createSecureContext,
 	type DetailedPeerCertificate,
-	getCACertificates,
 	type PeerCertificate,
 	type SecureContext,
 	type SecureContextOptions,
@@ -69,12 +69,18 @@ const SSL_OP_NO_RX_CERTIFICATE_COMPRESSION = 2 ** 33;
 const TLS13_CIPHERS = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256'];
 
 const EXPIRY_WARNING_DAYS = 30;
+const REVOCATION_POLL_MILLISECONDS = 250;
 
 export class TlsMaterial {
 	readonly settings: TlsSettings;
 	readonly #parts: Parts;
 	readonly #logger: Logger;
 	#loaded: LoadedTls;
+	/** The serial numbers in the chain of each open connection. Empty without a CRL file. */
+	readonly #connections = new Map<Duplex, readonly string[]>();
+	#revocationPoll: NodeJS.Timeout | null = null;
+	/** The revoked serial numbers against which the open connections were last checked. */
+	#enforced: ReadonlySet<string> | null = null;
 
 	/** Throws FatalError if the files cannot be used. */
 	static async open(settings: TlsSettings, logger: Logger): Promise<TlsMaterial> {
@@ -99,11 +105,51 @@ export class TlsMaterial {
 
 	/** Returns the same object until a file changes. */
 	current(): LoadedTls {
-		if (this.#allParts.map((part) => part.maybeReload(this.#logger)).includes(true)) {
+		this.#reload(this.#allParts);
+		return this.#loaded;
+	}
+
+	/** Closes the connection once the CRL lists one of `serials`. Clients and peers keep their connections open indefinitely. */
+	closeWhenRevoked(socket: Duplex, serials: readonly string[]): void {
+		if (this.settings.crlFile === '' || socket.destroyed) {
+			return;
+		}
+		this.#connections.set(socket, serials);
+		socket.once('close', () => this.#connections.delete(socket));
+		// The CRL may have changed since the handshake began.
+		this.#closeIfRevoked(socket, serials);
+		this.#revocationPoll ??= setInterval(() => this.#pollRevocations(), REVOCATION_POLL_MILLISECONDS).unref();
+	}
+
+	/** Reloads only the CRL. A poll could catch a key pair between the writes of its two files. */
+	#pollRevocations(): void {
+		if (this.#connections.size === 0) {
+			clearInterval(this.#revocationPoll ?? undefined);
+			this.#revocationPoll = null;
+			return;
+		}
+		this.#reload([this.#parts.revoked]);
+		if (this.#loaded.revoked !== this.#enforced) {
+			this.#enforced = this.#loaded.revoked;
+			for (const [socket, serials] of this.#connections) {
+				this.#closeIfRevoked(socket, serials);
+			}
+		}
+	}
+
+	#closeIfRevoked(socket: Duplex, serials: readonly string[]): void {
+		const reason = refusalOfSerials(serials, this.#loaded.revoked);
+		if (reason !== null) {
+			this.#logger.log('warn', 'closed a connection', { reason, file: this.settings.crlFile });
+			socket.destroy();
+		}
+	}
+
+	#reload(parts: readonly Part<unknown>[]): void {
+		if (parts.map((part) => part.maybeReload(this.#logger)).includes(true)) {
 			this.#loaded = combine(this.settings, this.#parts);
 			this.#logger.log('info', 'reloaded changed TLS files', { certFile: this.settings.certFile });
 		}
-		return this.#loaded;
 	}
 
 	/** Reports for each configured part whether its present files are unusable. */
@@ -162,8 +208,7 @@ function openParts(settings: TlsSettings, logger: Logger): Parts {
 		}),
 		authorities: new Part(`--${prefix}trusted-ca-file`, [trustedCaFile], (option): Parts['authorities']['value'] => {
 			if (trustedCaFile === '') {
-				const system = systemAuthorities(settings);
-				return { ca: system ?? undefined, anchors: new TrustAnchors([]), issuers: new TrustedIssuers(system ?? []) };
+				return { ca: undefined, anchors: new TrustAnchors([]), issuers: new TrustedIssuers([]) };
 			}
 			const ca = readOption(option, trustedCaFile);
 			return { ca, anchors: new TrustAnchors(ca), issuers: new TrustedIssuers(certificatesIn(option, trustedCaFile, ca).map(String)) };
@@ -187,11 +232,6 @@ function combine(settings: TlsSettings, { own, dialing, authorities, revoked }: 
 		dial: createSecureContext({ ...(settings.isSelfSigned ? server : withSystemCas(server)), ...dialing.value }),
 		revoked: revoked.value.serials,
 	};
-}
-
-/** Returns the CAs to trust if none is configured. As in etcd, client certificates are verified against the system's CAs or SSL_CERT_FILE. */
-function systemAuthorities({ requiresCertificate }: TlsSettings): string[] | null {
-	return requiresCertificate ? getCACertificates('system') : null;
 }
 
 /** Session resumption is disabled if client certificates are required, because a resumed session is not verified again. */
@@ -303,9 +343,9 @@ type DialOptions = Pick<ConnectionOptions, 'secureContext' | 'rejectUnauthorized
 
 /**
  * TLS options for dialing another member. This member presents its own certificate. The peer's certificate must be signed by a trusted CA, have an
- * allowed name, and match the dialed host. It must not be revoked.
+ * allowed name, and match the dialed host. It must not be revoked. `onChain` receives the serial numbers of its chain.
  */
-export function dialOptions(material: TlsMaterial): DialOptions {
+export function dialOptions(material: TlsMaterial, onChain: (serials: readonly string[]) => void = () => {}): DialOptions {
 	const { settings } = material;
 	const { dial, revoked, anchors } = material.current();
 	return {
@@ -314,10 +354,9 @@ export function dialOptions(material: TlsMaterial): DialOptions {
 		// Self-signed certificates do not prove a member's identity, so they are not verified.
 		rejectUnauthorized: !settings.isSelfSigned,
 		checkServerIdentity: (host, certificate) => {
-			const refusal =
-				checkHasSan(certificate) ??
-				refusalOfSerials(serialsOfChain(certificate as DetailedPeerCertificate), revoked) ??
-				refusalOfNames(certificateFromDer(certificate.raw), settings);
+			const serials = serialsOfChain(certificate as DetailedPeerCertificate);
+			onChain(serials);
+			const refusal = checkHasSan(certificate) ?? refusalOfSerials(serials, revoked) ?? refusalOfNames(certificateFromDer(certificate.raw), settings);
 			return refusal === null ? checkDialedHost(host, certificate) : new Error(refusal);
 		},
 	};

@@ -91,7 +91,7 @@ function isIssuerInCaFile({ server: { cert, ca } }: LoadedTls): boolean {
 	);
 }
 
-/** Returns nothing for the system's CAs, which are not a file's bytes. */
+/** Returns nothing if no file is configured. */
 function certificatesIn(file: unknown): readonly X509Certificate[] {
 	return file instanceof Buffer ? (file.toString().match(PEM_CERTIFICATE) ?? []).map((block) => new X509Certificate(block)) : [];
 }

@@ -8,6 +8,7 @@ import { writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import type { TLSSocket } from 'node:tls';
 import { ecKeys, forgeCrl, nameOf } from '../../support/certificates/forge.ts';
@@ -49,6 +50,31 @@ test('cluster: certificates: both ports enforce a CRL of 20,000 entries, at a st
 	assert.deepEqual(await statuses(), [200, null, 200, 200, null, 200]);
 	writeFileSync(crl, `-----BEGIN X509 CRL-----\n${forgeCrl(root, [first, second], ENTRIES).toString('base64')}\n-----END X509 CRL-----\n`);
 	assert.deepEqual(await statuses(), [200, null, null, 200, null, null]);
+});
+
+test('cluster: certificates: a revocation closes the open connections of that certificate, and no others', { timeout: 60_000 }, async (t) => {
+	const { member, crl } = await start(t, 0);
+	const poll = `${member.clientUrl}/v2/keys/k?wait=true`;
+	const [kept, revoked] = [await send(poll, [good]), await send(poll, [second])];
+	writeFileSync(crl, forgeCrl(root, [second]));
+	await assert.rejects(text(revoked), /aborted/);
+	await statusOf(`${member.clientUrl}/v2/keys/k?value=secret`, [good], '');
+	assert.match(await text(kept), /secret/);
+});
+
+test('cluster: certificates: a revoked peer loses its connections in both directions', async (t) => {
+	const crl = write(forgeCrl(root, [first]));
+	const [own, theirs] = [leaf(root), leaf(root)];
+	// Only m1 has the CRL, so only m1 can close the connections.
+	const members = await startSecureMembers(await TestPki.make(), ['m1', 'm2'], ({ name }) => {
+		const files = filesOf({ chain: [name === 'm1' ? own : theirs], anchors: [root] });
+		return { ...securityFlags(files, files.ca), ...(name === 'm1' ? { 'peer-crl-file': crl } : {}) };
+	});
+	t.after(() => endMembers(members));
+	writeFileSync(crl, forgeCrl(root, [theirs]));
+	for (const { member } of members) {
+		await member.until('the loss of the quorum', async () => (await statusOf(`${member.clientUrl}/health`, [good])) === 503);
+	}
 });
 
 test('cluster: certificates: an unusable file does not block the others', async (t) => {

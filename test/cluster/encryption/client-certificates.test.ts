@@ -1,6 +1,6 @@
 /**
  * Tests a member that requires client certificates on both ports: which callers it serves, a TLS proxy in front of it, and certificate authentication
- * over HTTP. No CA file is configured, so the member uses the system's CAs as etcd does, here through SSL_CERT_FILE.
+ * over HTTP.
  */
 // Tier: extended
 // Needs: curl, etcdctl
@@ -21,8 +21,7 @@ let members: readonly SecureMember[] = [];
 
 before(async () => {
 	pki = await TestPki.make();
-	const unnamed = { 'trusted-ca-file': '', 'peer-trusted-ca-file': '' };
-	members = await startSecureMembers(pki, ['m1'], () => unnamed, { SSL_CERT_FILE: pki.ca });
+	members = await startSecureMembers(pki, ['m1']);
 });
 
 after(() => endMembers(members));
@@ -43,7 +42,7 @@ async function statusLine(endpoint: 'client' | 'peer', files?: CertificateFiles)
 }
 
 for (const endpoint of ['client', 'peer'] as const) {
-	test(`cluster: system's CAs: the ${endpoint} port serves only clients with a certificate from a system CA`, async () => {
+	test(`cluster: certificates: the ${endpoint} port serves only clients with a certificate from its CA`, async () => {
 		const otherPki = await TestPki.make('another CA');
 		assert.equal(await statusLine(endpoint, await pki.issue('a')), 'HTTP/1.1 200 OK');
 		assert.equal(await statusLine(endpoint, await otherPki.issue('a')), '');

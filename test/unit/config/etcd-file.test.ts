@@ -114,7 +114,7 @@ test("config: etcd's file: the misspelled peer-transport-security keys of its ol
 	const peerTls = (map: string) => read(`peer-transport-security:\n  cert-file: c.pem\n  key-file: k.pem\n${map}`).config.peerTls;
 	assert.equal(peerTls('  trusted-ca-file: ca.pem\n  peer-client-cert-auth: true\n').requiresCertificate, true);
 	assert.equal(peerTls('  peer-client-cert-auth: false\n').requiresCertificate, false);
-	assert.equal(peerTls('  peer-client-cert-auth: true\n').requiresCertificate, true);
+	assert.throws(() => peerTls('  peer-client-cert-auth: true\n'), /requires --peer-trusted-ca-file/);
 	const { certFile, keyFile, trustedCaFile } = peerTls('  peer-cert-file: other\n  peer-key-file: other\n  peer-trusted-ca-file: ca.pem\n');
 	assert.deepEqual([certFile, keyFile, trustedCaFile], ['c.pem', 'k.pem', 'ca.pem'], 'the correct spelling takes precedence');
 	assert.equal(peerTls('  cipher-suites: [TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256]\n').ciphers.length, 1);
