@@ -137,6 +137,14 @@ export const CODES = {
 	/** Internal, never sent to a client. The password changed after the API worker verified it, so the worker must verify it again. */
 	credential_changed: own(63, GRPC.unavailable, 'etcdserver: password has changed since it was verified', RETRYABLE),
 	auth_unknown: own(150, GRPC.unavailable, 'etcdserver: this member has not caught up with the users and roles of its cluster; try again', RETRYABLE),
+	/** Ends a stream. Clients reopen it after this status, with a new login, and then continue or receive the refusal. */
+	access_changed: own(151, GRPC.unavailable, 'etcdserver: users or roles have changed since this stream was opened; open it again', RETRYABLE),
+	v2_root_required: own(
+		152,
+		GRPC.permissionDenied,
+		'etcdserver: only v2 authentication is enabled, so log in as a v2 user with the root role (--user)',
+		REFUSED,
+	),
 	/** The errors for exceeding a tenant's limits are defined in server/tenants. */
 	tenant_not_found: own(80, GRPC.notFound, 'etcdserver: tenant not found', REFUSED),
 	too_many_tenants: own(81, GRPC.resourceExhausted, 'etcdserver: too many tenants: the limit is 1000', REFUSED),

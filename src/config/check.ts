@@ -35,8 +35,10 @@ export function checkSettings(settings: readonly Setting[]): Result<CheckedConfi
 	if (!read.ok) {
 		return read;
 	}
-	const values = read.value;
 	const given = new Map(settings.map((setting) => [setting.name, setting]));
+	// The programs of those who set --enable-v2 for etcd rely on etcd's rules.
+	const keepsEtcdRules = given.has('enable-v2') && read.value['enable-v2'] && !given.has('v2-anonymous-access');
+	const values = keepsEtcdRules ? { ...read.value, 'v2-anonymous-access': true } : read.value;
 	const initialCluster =
 		values['initial-cluster'].length > 0 ? values['initial-cluster'] : [{ name: values.name, urls: values['initial-advertise-peer-urls'] }];
 	const broken = RULES.map((rule) => rule({ values, given, initialCluster })).find((outcome) => outcome !== null);

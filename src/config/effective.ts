@@ -46,6 +46,9 @@ export function effectiveFields({ config, settings }: Pick<Configured, 'config' 
 			if (name === 'enable-v2') {
 				return [name, config.enableV2];
 			}
+			if (name === 'v2-anonymous-access') {
+				return [name, config.auth.v2AnonymousAccess];
+			}
 			if (name === 'v2-write-routing') {
 				return [name, config.v2WriteRouting];
 			}

@@ -9,7 +9,7 @@ import { CODES } from '../../base/error-codes.ts';
 import { WATCH_ACK_BYTES, WORKER_WATCH_CREATES_MAX, WORKER_WATCH_STREAMS_MAX } from '../../base/limits.ts';
 import { isCreatedResponse } from '../../protocol/etcdpb/watch-flags.ts';
 import type { MessagePage, StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
-import type { Watches, WatchListener, WatchRequest, WatchStream } from '../../protocol/interfaces/watches.ts';
+import type { MemberWatches, WatchListener, WatchRequest, WatchStream } from '../../protocol/interfaces/watches.ts';
 import type { Routes } from '../../protocol/routes.ts';
 import type { WatchPage, WatchStreamId } from '../../protocol/watch-messages.ts';
 import { WholeResponses } from './whole-responses.ts';
@@ -29,7 +29,7 @@ export interface WorkerWatchPorts {
 	readonly streamsMax?: number;
 }
 
-export class WorkerWatches implements Watches {
+export class WorkerWatches implements MemberWatches {
 	readonly workerId: number;
 	readonly ports: WorkerWatchPorts;
 	readonly #streams = new Map<WatchStreamId, OpenStream>();
@@ -37,6 +37,7 @@ export class WorkerWatches implements Watches {
 	#acksDue: OpenStream[] = [];
 	#counter = 0;
 	#creating = 0;
+	#beforeDelivery: (() => void) | null = null;
 
 	constructor(workerId: number, ports: WorkerWatchPorts) {
 		this.workerId = workerId;
@@ -57,8 +58,13 @@ export class WorkerWatches implements Watches {
 		return stream;
 	}
 
+	beforeDelivery(check: () => void): void {
+		this.#beforeDelivery = check;
+	}
+
 	/** Delivers the watch worker's responses. Responses for closed streams are dropped. */
 	receive(message: Routes['watch']['api']): void {
+		this.#beforeDelivery?.();
 		if (message.kind === 'watch_streamed') {
 			for (const bytes of message.sizes) {
 				this.#streams.get(message.stream)?.deliverStreamed(bytes);
@@ -94,6 +100,10 @@ export class WorkerWatches implements Watches {
 				bytes: acksDue.map((stream) => stream.takeBytesToAck()),
 			});
 		}
+	}
+
+	end(id: WatchStreamId, code: number): void {
+		this.#streams.get(id)?.end(code);
 	}
 
 	endAll(code: number): void {

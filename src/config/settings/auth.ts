@@ -35,6 +35,6 @@ export interface AuthSettings {
 	readonly auditLog: string;
 	/** True with --client-cert-auth. A client that sends no token is authenticated as the user in its certificate's common name. */
 	readonly namesByCertificate: boolean;
-	/** True if the v2 API serves unauthenticated clients while v3 auth is enabled. */
+	/** True if each kind of auth protects only its own API, and the v2 guest role applies, as in etcd. */
 	readonly v2AnonymousAccess: boolean;
 }

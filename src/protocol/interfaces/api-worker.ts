@@ -14,7 +14,7 @@ import type { CommandKind } from '../command.ts';
 import type { QueryResults, RaftStatus } from '../messages.ts';
 import type { ProposalDone } from './proposal-done.ts';
 import type { V2Watches } from './v2-watches.ts';
-import type { Watches } from './watches.ts';
+import type { MemberWatches } from './watches.ts';
 
 export type { MemberProgress };
 
@@ -108,7 +108,7 @@ export interface ApiWorker {
 	 * if it is stopping or too many calls wait, `done` receives an error code instead, possibly at once.
 	 */
 	awaitLeader(bytes: number, done: (code: number) => void): void;
-	readonly watches: Watches;
+	readonly watches: MemberWatches;
 	readonly v2Watches: V2Watches;
 	/** The requests in flight, as a fraction of the admission limit (0 to 1). */
 	readonly fullness: number;

@@ -38,3 +38,8 @@ export interface Watches {
 	/** Returns a stream, or an error code. */
 	open(listener: WatchListener): WatchStream | number;
 }
+
+export interface MemberWatches extends Watches {
+	/** Sets the function that runs before each batch of responses is passed to the listeners. It may cancel watchers and close streams. */
+	beforeDelivery(check: () => void): void;
+}

@@ -1,6 +1,7 @@
 /**
- * Coalesces the proxy's watchers. One upstream watcher, called a source (source.ts), feeds all client watchers whose keys lie within its range. The
- * proxy runs the same watch actor as a member, but the actor reads events from this class instead of from a store (actors/watch/feed.ts).
+ * Coalesces the proxy's watchers. One upstream watcher, called a source (source.ts), feeds all client watchers that have its token, and whose keys
+ * lie within its range. The proxy runs the same watch actor as a member, but the actor reads events from this class instead of from a store
+ * (actors/watch/feed.ts).
  *
  * A new watcher joins an existing source if that source covers its keys and has buffered the events that it needs. Otherwise a new source is opened
  * at the watcher's start revision. Once the new source has caught up, it is merged into any other source that covers the same keys.
@@ -29,8 +30,8 @@ export interface HistoryPorts {
 	newest(): number;
 	/** Returns the watcher's auth token, or an empty string if it has none. */
 	tokenOf(watcher: Watcher): string;
-	/** Ends the watcher's stream because its token was rejected, so that the client reconnects. Returns false if it has no token. */
-	refuse(watcher: Watcher): boolean;
+	/** Ends the watcher's stream because its token was rejected, so that the client logs in and reconnects. */
+	refuse(watcher: Watcher): void;
 }
 
 /** Limits on the buffered events of all sources together. */
@@ -40,6 +41,7 @@ const BUFFERED_EVENTS_MAX = 65_536;
 const ASSIGNED_PER_ITERATION = 1_000;
 /** A source is closed once this many consecutive `upkeep` calls find that none of its watchers needs its entire key range. */
 const IDLE_ROUNDS = 2;
+const ACCESS_REFUSALS = [CODES.permission_denied, CODES.user_empty, CODES.v2_root_required];
 
 export class ProxyHistory implements WatchHistory {
 	readonly #parts: FeedParts;
@@ -111,7 +113,8 @@ export class ProxyHistory implements WatchHistory {
 
 	attach(watcher: Watcher): void {
 		const wantsPrevious = watcher.has(WATCH_FLAG.prevKv);
-		const source = this.#sources.find(watcher.keys, (each) => each.canServe(watcher.next, wantsPrevious)) ?? this.#open(watcher, wantsPrevious);
+		const wanted = { token: this.#ports.tokenOf(watcher), keys: watcher.keys };
+		const source = this.#sources.find(wanted, (each) => each.canServe(watcher.next, wantsPrevious)) ?? this.#open(watcher, wantsPrevious);
 		if (watcher.next <= source.position && !this.#replay(source, watcher)) {
 			return;
 		}
@@ -223,35 +226,38 @@ export class ProxyHistory implements WatchHistory {
 		this.#ports.links.restart();
 	}
 
-	/**
-	 * Closes sources that the cluster has rejected. If it rejected their token, the clients with that token must reconnect, so that they can log in
-	 * again. Otherwise their watchers are canceled. The watchers of other clients move to new sources.
-	 */
+	/** Closes sources whose creation the cluster has rejected. If the reason is their token, the clients must reconnect, so that they can log in again. */
 	onPermissionLost(sources: readonly Source[], reason: string): void {
-		const { streams, delivery } = this.#parts;
-		const isTokenRejected = isStaleLogin(reason) || reason.includes(CODES.permission_denied.text);
+		const isTokenRejected = isStaleLogin(reason) || ACCESS_REFUSALS.some(({ text }) => reason.includes(text));
 		for (const source of sources) {
 			for (const watcher of source.watchers()) {
-				if (this.#ports.tokenOf(watcher) === source.token && !(isTokenRejected && this.#ports.refuse(watcher))) {
-					this.#detach(watcher);
-					streams.remove(watcher);
-					delivery.respond(watcher.stream, encodeWatchCanceled(delivery.header, watcher.id, reason));
+				if (isTokenRejected) {
+					this.#ports.refuse(watcher);
+				} else {
+					this.#cancel(watcher, reason);
 				}
 			}
 			this.#dissolve(source);
 		}
 	}
 
+	#cancel(watcher: Watcher, reason: string): void {
+		const { streams, delivery } = this.#parts;
+		this.#detach(watcher);
+		streams.remove(watcher);
+		delivery.respond(watcher.stream, encodeWatchCanceled(delivery.header, watcher.id, reason));
+	}
+
 	#open(watcher: Watcher, withPrevious: boolean): Source {
 		this.#lastId += 1;
 		const { keys, next } = watcher;
 		const source = new Source({ id: this.#lastId, keys, withPrevious, token: this.#ports.tokenOf(watcher), from: next });
-		if (this.#sources.find(keys, () => true) !== null) {
+		if (this.#sources.find(source, () => true) !== null) {
 			this.#mergeCandidates.add(source);
 		}
 		if (!keys.single) {
 			// Sources that start within the new range may be merged into it.
-			for (const other of this.#sources.all) {
+			for (const other of this.#sources.withToken(source.token)) {
 				if (other.keys.lo >= keys.lo && (keys.hi === null || other.keys.lo < keys.hi)) {
 					this.#mergeCandidates.add(other);
 				}
@@ -313,7 +319,7 @@ export class ProxyHistory implements WatchHistory {
 
 	/** Called when all sources on this upstream stream have received every event up to `revision`. */
 	#progressed(link: WatchLink, revision: number): void {
-		link.progressed(revision);
+		this.#ports.links.progressed(link, revision);
 		for (const source of this.#mergeCandidates) {
 			this.#maybeMerge(source);
 		}
@@ -322,10 +328,10 @@ export class ProxyHistory implements WatchHistory {
 	/** Merges `source` into another source that covers its keys and can supply all events after `source.position`, if there is one. */
 	#maybeMerge(source: Source): void {
 		const next = source.position + 1;
-		const other = this.#sources.find(source.keys, (each) => each !== source && each.canServe(next, source.withPrevious));
+		const other = this.#sources.find(source, (each) => each !== source && each.canServe(next, source.withPrevious));
 		if (other !== null) {
 			this.#dissolve(source);
-		} else if (this.#sources.find(source.keys, (each) => each !== source) === null) {
+		} else if (this.#sources.find(source, (each) => each !== source) === null) {
 			this.#mergeCandidates.delete(source);
 		}
 	}
@@ -343,6 +349,14 @@ export class ProxyHistory implements WatchHistory {
 	}
 
 	#canceled(source: Source, { compactRevision, reason }: UpstreamResponse): void {
+		if (reason.includes(CODES.permission_denied.text)) {
+			// The watchers of fewer keys may still be permitted. They move to sources of their own, which the cluster checks.
+			for (const watcher of source.watchers().filter((each) => source.isAsWideAs(each))) {
+				this.#cancel(watcher, reason);
+			}
+			this.#dissolve(source);
+			return;
+		}
 		if (compactRevision === 0) {
 			this.onPermissionLost([source], reason);
 			return;

@@ -8,6 +8,8 @@ export class Links {
 	readonly #events: LinkEvents;
 	readonly #links = new Map<string, WatchLink>();
 	#floor = 0;
+	/** `floor` is read for every response, and each client with a token has a link of its own. */
+	#isFloorStale = false;
 
 	constructor(options: LinkOptions, events: LinkEvents) {
 		this.#options = options;
@@ -20,12 +22,20 @@ export class Links {
 
 	/** The revision that all links have reached. It never decreases, even if a link fails over to a lagging member. */
 	get floor(): number {
-		let least = Number.POSITIVE_INFINITY;
-		for (const { floor } of this.#links.values()) {
-			least = Math.min(least, floor);
+		if (this.#isFloorStale) {
+			this.#isFloorStale = false;
+			let least = Number.POSITIVE_INFINITY;
+			for (const { floor } of this.#links.values()) {
+				least = Math.min(least, floor);
+			}
+			this.#floor = least === Number.POSITIVE_INFINITY ? this.#floor : Math.max(this.#floor, least);
 		}
-		this.#floor = least === Number.POSITIVE_INFINITY ? this.#floor : Math.max(this.#floor, least);
 		return this.#floor;
+	}
+
+	progressed(link: WatchLink, revision: number): void {
+		link.progressed(revision);
+		this.#isFloorStale = true;
 	}
 
 	/** Resets `floor` after a cluster restore, once all upstream watchers are closed. */
@@ -52,6 +62,7 @@ export class Links {
 		if (link?.sources.size === 0) {
 			link.close();
 			this.#links.delete(source.token);
+			this.#isFloorStale = true;
 		}
 	}
 

@@ -150,7 +150,7 @@ export class WatchCall implements RpcStreamEvents, WatchListener, Waiter {
 	#create(watch: WatchStream, request: WatchRequest, outcome: CheckOutcome): boolean {
 		if (outcome.kind === 'allowed') {
 			this.#hasCreated = true;
-			this.#ports.watches.create(watch, request, outcome, { token: this.token, listener: this });
+			this.#ports.watches.create(watch, request, outcome, { token: this.token });
 			return true;
 		}
 		if (outcome.kind === 'unavailable') {

@@ -28,7 +28,7 @@ export class Source extends WatchIndex {
 	readonly id: number;
 	readonly keys: WatchedKeys;
 	readonly withPrevious: boolean;
-	token: string;
+	readonly token: string;
 	/** Invariant: the source's watchers have been sent all their events up to this revision. */
 	position: number;
 	/** The revision of the last event received. Initially the start revision minus one. No events lie between this revision and `position`. */

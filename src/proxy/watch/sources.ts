@@ -1,4 +1,5 @@
-/** Indexes the proxy's sources (upstream watchers, see source.ts) by key range, to find one that covers a client watcher's keys. */
+/** Indexes the proxy's sources (upstream watchers, see source.ts) by token and key range, to find one that covers a client watcher's keys. */
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import { RangeTree } from '../../state/watch/range-tree.ts';
 import type { WatchedKeys } from '../../state/watch/watched-keys.ts';
 import type { Source } from './source.ts';
@@ -10,7 +11,35 @@ interface RangeSources {
 	readonly sources: Source[];
 }
 
+/** Invariant: a watcher is fed only by a source with its own token. The cluster can then end the watcher when its user loses the permission. */
 export class Sources {
+	readonly all = new Set<Source>();
+	readonly #byToken = new Map<string, SourcesOfToken>();
+
+	add(source: Source): void {
+		this.all.add(source);
+		getOrInsert(this.#byToken, source.token, () => new SourcesOfToken()).add(source);
+	}
+
+	remove(source: Source): void {
+		this.all.delete(source);
+		const sources = this.#byToken.get(source.token);
+		sources?.remove(source);
+		if (sources?.all.size === 0) {
+			this.#byToken.delete(source.token);
+		}
+	}
+
+	withToken(token: string): Iterable<Source> {
+		return this.#byToken.get(token)?.all ?? [];
+	}
+
+	find({ token, keys }: Pick<Source, 'token' | 'keys'>, suits: (source: Source) => boolean): Source | null {
+		return this.#byToken.get(token)?.find(keys, suits) ?? null;
+	}
+}
+
+class SourcesOfToken {
 	readonly all = new Set<Source>();
 	readonly #singles = new Map<string, Source[]>();
 	readonly #ranges = new RangeTree<RangeSources>();

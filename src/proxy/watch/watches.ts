@@ -39,13 +39,6 @@ const SLICE_RECORDS = 1_000;
 /** The lowest possible key, which etcd substitutes for an empty one. */
 export const FIRST_KEY = Uint8Array.of(0);
 
-/** A watch stream whose client sent an auth token. */
-interface AuthenticatedStream {
-	readonly token: string;
-	readonly stream: WatchStream;
-	readonly listener: WatchListener;
-}
-
 export class ProxyWatches implements Watches {
 	readonly #actor: WatchActor;
 	readonly #streams: WorkerWatches;
@@ -63,10 +56,10 @@ export class ProxyWatches implements Watches {
 	readonly #options: ProxyWatchesOptions;
 	#ticks = 0;
 	readonly #timer: NodeJS.Timeout;
-	/** Keyed by stream number. Empty if authentication is disabled. */
-	readonly #authenticated = new Map<number, AuthenticatedStream>();
-	/** The stream that is currently creating a watcher. */
-	#creating: AuthenticatedStream | null = null;
+	/** The tokens of the streams that have one, keyed by stream number. */
+	readonly #tokens = new Map<number, string>();
+	/** The token of the stream that is currently creating a watcher. */
+	#creatingToken = '';
 
 	constructor(options: ProxyWatchesOptions) {
 		this.#options = options;
@@ -109,8 +102,8 @@ export class ProxyWatches implements Watches {
 					this.#history = new ProxyHistory(parts, {
 						links: this.links,
 						newest: () => Math.max(this.#newest, this.#revision),
-						tokenOf: ({ stream }) => this.#authenticated.get(stream.number)?.token ?? '',
-						refuse: ({ stream }) => this.#refuse(stream.number),
+						tokenOf: ({ stream }) => this.#tokens.get(stream.number) ?? '',
+						refuse: ({ stream }) => this.#streams.end(stream.number, CODES.invalid_auth_token.code),
 					});
 					return this.#history;
 				},
@@ -131,14 +124,14 @@ export class ProxyWatches implements Watches {
 	}
 
 	/** `checked` is the result of the permission and revision check (checks.ts) for this request. */
-	create(stream: WatchStream, request: WatchRequest, checked: Checked, caller: { readonly token: string; readonly listener: WatchListener }): void {
+	create(stream: WatchStream, request: WatchRequest, checked: Checked, caller: { readonly token: string }): void {
 		if (this.#revision === 0) {
 			this.history.identify(checked.ids, checked.term);
 		}
 		this.#revision = Math.max(this.#revision, checked.revision);
-		this.#creating = caller.token === '' ? null : { ...caller, stream };
+		this.#creatingToken = caller.token;
 		stream.create(request);
-		this.#creating = null;
+		this.#creatingToken = '';
 		if (request.progressNotify) {
 			this.#pacer.start(caller.token, this.#options.keyspace.key(request.key.length === 0 ? FIRST_KEY : request.key));
 		}
@@ -189,25 +182,13 @@ export class ProxyWatches implements Watches {
 	}
 
 	#post(message: Routes['api']['watch']): void {
-		if (message.kind === 'watch_create' && this.#creating !== null) {
-			this.#authenticated.set(message.stream, this.#creating);
-		} else if (message.kind === 'watch_close') {
-			this.#authenticated.delete(message.stream);
+		if (message.kind === 'watch_create' && this.#creatingToken !== '') {
+			this.#tokens.set(message.stream, this.#creatingToken);
 		} else if (message.kind === 'watch_progress') {
 			this.links.requestProgress();
 		}
 		this.#mailbox.push(message);
 		this.#schedule();
-	}
-
-	/** Ends the stream so that its client reconnects with a valid token. Returns false if the client sent no token. */
-	#refuse(number: number): boolean {
-		const authenticated = this.#authenticated.get(number);
-		if (authenticated !== undefined) {
-			authenticated.stream.close();
-			authenticated.listener.ended(CODES.invalid_auth_token.code);
-		}
-		return authenticated !== undefined;
 	}
 
 	#schedule(): void {
@@ -227,6 +208,9 @@ export class ProxyWatches implements Watches {
 		this.#mailbox = [];
 		for (const message of messages) {
 			this.#actor.receive(message);
+			if (message.kind === 'watch_close') {
+				this.#tokens.delete(message.stream);
+			}
 		}
 		if (this.#isProgressDue && !this.links.isProgressPending) {
 			this.#notifyProgress();

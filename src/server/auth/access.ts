@@ -14,8 +14,10 @@ import { type AuthReader, Callers } from './callers.ts';
 import { type CredentialPorts, Credentials } from './credentials.ts';
 import { AuthFreshness } from './freshness.ts';
 import { type JwtPorts, type JwtSigner, JwtTokens } from './jwt-tokens.ts';
+import { OpenStreams } from './open-streams.ts';
 import { SimpleTokens } from './simple-tokens.ts';
 import type { Tokens } from './tokens.ts';
+import { V2Root } from './v2-root.ts';
 
 export interface AccessPorts extends CredentialPorts {
 	readonly worker: ApiWorker;
@@ -33,6 +35,8 @@ export interface Access {
 	readonly callers: Callers;
 	readonly tokens: Tokens;
 	readonly credentials: Credentials;
+	readonly v2Root: V2Root;
+	readonly streams: OpenStreams;
 	/** Runs a function in one read transaction, with the users and roles as of that transaction. */
 	readonly readAuth: AuthReader;
 	readonly audit: Audit | null;
@@ -45,13 +49,19 @@ export function openAccess(settings: AuthSettings, ports: AccessPorts): Access {
 	const { worker, tables, audit, logger } = ports;
 	const readAuth: AuthReader = (work) => worker.reader.read((view) => work({ view, table: tables.of(view) }));
 	const simple = new SimpleTokens(settings.token.kind === 'simple' ? settings.token.ttlSeconds : 1, { ...ports, readAuth });
-	const tokens = settings.token.kind === 'jwt' ? new JwtTokens(settings.token.ttlMs / MILLISECONDS_PER_SECOND, jwtPorts(ports)) : simple;
+	const tokens = settings.token.kind === 'jwt' ? new JwtTokens(settings.token.ttlMs / MILLISECONDS_PER_SECOND, jwtPorts(ports, readAuth)) : simple;
 	const freshness = new AuthFreshness(ports);
+	const credentials = new Credentials(settings.bcryptCost, ports);
+	const v2Root = new V2Root(settings.v2AnonymousAccess, { readAuth, credentials });
+	const streams = new OpenStreams({ ...ports, readAuth });
+	worker.watches.beforeDelivery(() => streams.check());
 	return {
 		freshness,
-		callers: new Callers(tokens, readAuth, worker),
+		callers: new Callers(tokens, readAuth, worker, v2Root),
 		tokens,
-		credentials: new Credentials(settings.bcryptCost, ports),
+		credentials,
+		v2Root,
+		streams,
 		readAuth,
 		audit,
 		logger,
@@ -64,6 +74,6 @@ export function openAccess(settings: AuthSettings, ports: AccessPorts): Access {
 	};
 }
 
-function jwtPorts({ signer, unixSeconds, logger }: AccessPorts): JwtPorts {
-	return { signer: must(signer, 'a signer for the configured JWT tokens'), unixSeconds, logger };
+function jwtPorts({ signer, unixSeconds, logger }: AccessPorts, readAuth: AuthReader): JwtPorts {
+	return { signer: must(signer, 'a signer for the configured JWT tokens'), unixSeconds, logger, table: () => readAuth(({ table }) => table) };
 }

@@ -32,6 +32,7 @@ export interface Audit {
 
 const REFUSALS: readonly CodeRow[] = [
 	CODES.auth_unknown,
+	CODES.v2_root_required,
 	CODES.user_empty,
 	CODES.auth_failed,
 	CODES.auth_old_revision,

@@ -7,6 +7,9 @@ import { CODES, GRPC } from '../../base/error-codes.ts';
 import { KEEP_ALIVES_MAX } from '../../base/limits.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { RpcStream } from '../../protocol/interfaces/rpc-engine.ts';
+import type { AuthTable } from '../../state/auth/auth-table.ts';
+import { checkRange } from '../../state/auth/check.ts';
+import type { Identity } from '../../state/auth/identity.ts';
 import { type Failure, failureOf } from '../grpc/service-context.ts';
 import { retriesOnlyEndedStreams } from '../grpc/watch-retries.ts';
 import { GatedStream } from './gated-stream.ts';
@@ -75,6 +78,10 @@ export class BidiStream extends GatedStream<BidiEvents> {
 		}
 	}
 
+	protected reauthorizeRequests(identity: Identity, table: AuthTable): void {
+		this.events?.reauthorize?.((range) => checkRange(table, identity, range) === CODES.ok.code);
+	}
+
 	get #isAuthEnabled(): boolean {
 		return this.checks.access.callers.isAuthEnabled;
 	}
@@ -139,9 +146,8 @@ export class BidiStream extends GatedStream<BidiEvents> {
 		if (events === null) {
 			return;
 		}
-		// The response to a renewal contains no keys.
-		if (checks.permission?.readsLease !== true) {
-			this.admitProvisionally(request);
+		if (events.reauthorize !== undefined) {
+			this.keepAuthorized();
 		}
 		const failure = events.request(request, authorized);
 		checks.audit(incoming, authorized, failure?.text ?? '');

@@ -1,5 +1,5 @@
 /**
- * Identifies the caller of an RPC by its token or by the common name of its client certificate, as etcd does. All callers are anonymous while auth is
+ * Identifies the caller of an RPC by its token or by the common name of its client certificate, as etcd does. No caller has a v3 user while auth is
  * disabled. Users and roles are cached until the applied index changes, so authentication usually needs no read transaction.
  */
 
@@ -9,6 +9,7 @@ import { type AuthTable, NO_AUTH } from '../../state/auth/auth-table.ts';
 import { checkKnown, checkRoot } from '../../state/auth/check-user.ts';
 import { ANONYMOUS, ANY_REVISION, type Identity } from '../../state/auth/identity.ts';
 import type { AuthView, Tokens } from './tokens.ts';
+import { isV2Only, type V2Root, v2CredentialsIn, v2IdentityOfCertificate } from './v2-root.ts';
 
 export type AuthReader = <T>(work: (auth: AuthView) => T) => T;
 
@@ -20,16 +21,19 @@ const BEARER = 'Bearer ';
 export class Callers {
 	readonly #tokens: Tokens;
 	readonly #readAuth: AuthReader;
+	readonly #v2Root: V2Root;
 	readonly #identify = (auth: AuthView): Identity | number | null => this.#identifyAt(auth);
 	readonly #worker: { readonly applied: number };
 	/** The applied index just before the store was last read. `#table` is at least as recent as this index. */
 	#cachedAtIndex = -1;
 	#table = NO_AUTH;
+	#isV2Only = false;
 	/** The credentials of the current request. They are stored in fields to avoid allocating a closure per request. */
 	#token: string | null = null;
 	#certificateName: string | null = null;
 
-	constructor(tokens: Tokens, readAuth: AuthReader, worker: { readonly applied: number }) {
+	constructor(tokens: Tokens, readAuth: AuthReader, worker: { readonly applied: number }, v2Root: V2Root) {
+		this.#v2Root = v2Root;
 		this.#tokens = tokens;
 		this.#worker = worker;
 		this.#readAuth = readAuth;
@@ -39,10 +43,15 @@ export class Callers {
 		return this.table.enabled;
 	}
 
+	/** True if v3 auth or v2 auth is enabled. */
+	get isAnyAuthEnabled(): boolean {
+		return this.table.enabled || this.#isV2Only;
+	}
+
 	/** Reads the users and roles again. The store can be slightly ahead of the applied index that this worker knows. */
 	refresh(): AuthTable {
 		this.#cachedAtIndex = this.#worker.applied;
-		this.#table = this.#readAuth(({ table }) => table);
+		this.#readAuth((auth) => this.#remember(auth));
 		return this.#table;
 	}
 
@@ -54,6 +63,9 @@ export class Callers {
 	identify(peer: RpcPeer): Identity | number | null {
 		const token = tokenOf(peer);
 		const found = this.#identifyOwn(token === null ? null : ownPartOf(token), peer.certificateName);
+		if (this.#isV2Only && found === ANONYMOUS) {
+			return identifyForV2(token, peer.certificateName);
+		}
 		return found === null || token === null ? found : withSourceToken(found, token);
 	}
 
@@ -83,7 +95,11 @@ export class Callers {
 	/** Identifies the caller after `identify` has returned null. */
 	identifyAsync(peer: RpcPeer, done: (found: Identity | number) => void): void {
 		const token = tokenOf(peer) ?? '';
-		this.#tokens.findAsync(ownPartOf(token), (found) => done(withSourceToken(found, token)));
+		if (this.#isV2Only) {
+			this.#v2Root.identify(token, peer.remoteAddress, done);
+		} else {
+			this.#tokens.findAsync(ownPartOf(token), (found) => done(withSourceToken(found, token)));
+		}
 	}
 
 	/** Identifies the holder of a token that was not sent as gRPC metadata, such as a token in an HTTP header. */
@@ -97,9 +113,14 @@ export class Callers {
 		}
 	}
 
+	#remember(auth: AuthView): void {
+		this.#table = auth.table;
+		this.#isV2Only = isV2Only(auth);
+	}
+
 	#identifyAt(auth: AuthView): Identity | number | null {
 		const { table } = auth;
-		this.#table = table;
+		this.#remember(auth);
 		return table.enabled && this.#token !== null ? this.#tokens.find(this.#token, auth) : this.#identifyBy(table);
 	}
 
@@ -124,6 +145,14 @@ export function authorize(readAuth: AuthReader, found: Identity | number, rule: 
 	}
 	const code = readAuth(({ table }) => check(table, found));
 	return code === CODES.ok.code ? found : code;
+}
+
+/** Returns null if a password must be verified. */
+function identifyForV2(token: string | null, certificateName: string | null): Identity | null {
+	if (token !== null && v2CredentialsIn(token) !== null) {
+		return null;
+	}
+	return certificateName === null ? ANONYMOUS : v2IdentityOfCertificate(certificateName);
 }
 
 function ownPartOf(token: string): string {

@@ -48,8 +48,6 @@ export class AuthFreshness {
 	/** Oldest first. */
 	readonly #waiters = new Set<Waiter>();
 	#waitingBytes = 0;
-	/** The read that each listener waits for, oldest first. */
-	readonly #listeners = new Map<() => void, number>();
 
 	constructor(ports: FreshnessPorts) {
 		this.#ports = ports;
@@ -75,13 +73,6 @@ export class AuthFreshness {
 	 */
 	get isUnformed(): boolean {
 		return !this.#isKnown && this.#ownRecordWithoutLeader() !== null;
-	}
-
-	/** Calls `listener` once the store has every change that has been acknowledged so far, however long that takes. Returns a cancel function. */
-	onCaughtUp(listener: () => void): () => void {
-		this.#listeners.set(listener, this.#started + 1);
-		this.#maybeRead();
-		return () => this.#listeners.delete(listener);
 	}
 
 	/**
@@ -110,7 +101,7 @@ export class AuthFreshness {
 
 	#maybeRead(): void {
 		const { worker, later } = this.#ports;
-		const isNeeded = !this.#isKnown || this.#waiters.size > 0 || this.#listeners.size > 0;
+		const isNeeded = !this.#isKnown || this.#waiters.size > 0;
 		if (!isNeeded || worker.isStopping) {
 			return;
 		}
@@ -140,13 +131,6 @@ export class AuthFreshness {
 	}
 
 	#advance(): void {
-		for (const [listener, read] of this.#listeners) {
-			if (read > this.#succeeded) {
-				break;
-			}
-			this.#listeners.delete(listener);
-			listener();
-		}
 		const now = this.#ports.now();
 		for (const waiter of this.#waiters) {
 			if (waiter.read > this.#succeeded && now < waiter.deadline && !this.#cannotCatchUp) {

@@ -1,9 +1,8 @@
 /**
  * The part of the gate that stands between a stream and its handler, for both kinds of streams (single-request-stream.ts and bidi-stream.ts).
  *
- * A lagging member admits a request under outdated rules, but a stream then goes on to deliver what the member applies later. The admission is
- * therefore provisional until the member has caught up. If the rules have changed in between, the request is checked again before anything more is
- * sent. As in etcd, a change that is made after the request does not affect it.
+ * A stream goes on delivering keys after its request was admitted, so it is authorized again after each change of users or roles (open-streams.ts).
+ * It ends if its login has been revoked. The expiry of its token does not end it, because clients keep watches open for much longer.
  */
 
 import { CODES } from '../../base/error-codes.ts';
@@ -11,23 +10,18 @@ import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
 import type { StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import type { AuthTable } from '../../state/auth/auth-table.ts';
-import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
+import { ANONYMOUS, ANY_REVISION, type Identity } from '../../state/auth/identity.ts';
 import type { Failure } from '../grpc/service-context.ts';
-import type { Access } from './access.ts';
+import { tokenOf } from './callers.ts';
 import type { RequestChecks } from './request-checks.ts';
+import { v2IdentityOfCertificate } from './v2-root.ts';
 
-interface Provisional {
-	/** The change count of the auth table under which the requests were admitted. */
-	changes: number;
-	/** Identifies the user's password in that table. Undefined if the caller did not log in. */
+/** The caller whose request was admitted. */
+interface Login {
+	readonly identity: Identity;
+	/** Identifies the user's password at that time. Undefined if the caller did not log in with a password. */
 	readonly credential: number | undefined;
-	/** Null if they exceeded PROVISIONAL_BYTES_MAX. Any change of the rules then ends the stream, with an error after which clients resume. */
-	requests: Uint8Array[] | null;
-	bytes: number;
 }
-
-const PROVISIONAL_BYTES_MAX = 2 ** 20;
-const REQUEST_OVERHEAD_BYTES = 128;
 
 export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained' | 'canceled'>> implements RpcStream, RpcStreamEvents {
 	protected readonly checks: RequestChecks;
@@ -39,8 +33,7 @@ export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained'
 	protected isTokenInvalid = false;
 	readonly #stream: RpcStream;
 	#isOver = false;
-	#provisional: Provisional | null = null;
-	#cancelConfirmation: (() => void) | null = null;
+	#login: Login | null = null;
 	#cancelLeaderless: (() => void) | null = null;
 
 	constructor(checks: RequestChecks, stream: RpcStream) {
@@ -95,13 +88,13 @@ export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained'
 	}
 
 	send(message: Uint8Array): boolean {
-		this.#recheck();
+		this.beforeSend();
 		return !this.#isOver && this.#stream.send(message);
 	}
 
 	/** One check is enough, because the content of the message is fixed by now. */
 	sendStreamed(message: StreamedMessage): boolean {
-		this.#recheck();
+		this.beforeSend();
 		if (this.#isOver) {
 			message.close();
 			return false;
@@ -122,7 +115,8 @@ export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained'
 		if (found !== null) {
 			return found;
 		}
-		return this.isTokenInvalid || this.checks.access.callers.hasExpired(this) ? CODES.invalid_auth_token.code : this.identity;
+		const hasExpired = this.identity.v2Login === undefined && this.checks.access.callers.hasExpired(this);
+		return this.isTokenInvalid || hasExpired ? CODES.invalid_auth_token.code : this.identity;
 	}
 
 	// ---- Interface for the gate
@@ -140,56 +134,68 @@ export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained'
 		}
 	}
 
-	protected admitProvisionally(request: Uint8Array): void {
+	/** Subjects the stream to later changes of users and roles. Must be called right after a request has been admitted. */
+	protected keepAuthorized(): void {
 		const { access, permission } = this.checks;
-		if (permission === null) {
+		if (permission !== null && this.#login === null && !this.#isOver) {
+			const { identity } = this;
+			const credential = identity.credential ?? (identity.user === '' ? undefined : credentialOf(identity, access.callers.refresh()));
+			this.#login = { identity, credential };
+			access.streams.add(this);
+		}
+	}
+
+	/** Changes of v2 users are not counted, so the stream of a v2 user is checked for every message. */
+	protected beforeSend(): void {
+		if (this.#login?.identity.v2Login !== undefined) {
+			this.reauthorize();
+		}
+	}
+
+	/** Ends what `identity` may no longer read. Called only while v3 auth is enabled. */
+	protected abstract reauthorizeRequests(identity: Identity, table: AuthTable): void;
+
+	reauthorize(): void {
+		if (this.#login === null) {
 			return;
 		}
-		const { table } = access.callers;
-		this.#provisional ??= { changes: table.changes, credential: this.#credentialIn(table), requests: [], bytes: 0 };
-		this.#provisional.requests?.push(request);
-		this.#provisional.bytes += request.length + REQUEST_OVERHEAD_BYTES;
-		if (this.#provisional.bytes > PROVISIONAL_BYTES_MAX) {
-			this.#provisional.requests = null;
+		const { checks } = this;
+		const { identity, credential } = this.#login;
+		const { table, code } = checks.access.readAuth((auth) => ({ table: auth.table, code: checks.checkV2Root(auth, this.#v2Identity(identity)) }));
+		if (!table.enabled) {
+			if (code !== CODES.ok.code) {
+				this.abort(CODES.access_changed);
+			}
+			return;
 		}
-		this.#cancelConfirmation?.();
-		this.#cancelConfirmation = access.freshness.onCaughtUp(() => {
-			this.#recheck();
-			this.#provisional = null;
-			this.#cancelConfirmation = null;
-		});
-	}
-
-	#recheck(): void {
-		const { access } = this.checks;
-		if (this.#provisional !== null && !this.#isStillPermitted(this.#provisional, access)) {
-			this.abort(CODES.auth_unknown);
+		// A stream that was opened before auth was enabled continues if its certificate names a user.
+		const current = identity.user === '' ? this.#certified() : identity;
+		if (current === null || credentialOf(current, table) !== credential) {
+			this.abort(CODES.access_changed);
+		} else {
+			// Any change outdates the revision in a JWT. Only the loss of the permission matters here.
+			this.reauthorizeRequests({ ...current, revision: table.revision }, table);
 		}
 	}
 
-	#isStillPermitted(provisional: Provisional, access: Access): boolean {
-		if (access.readAuth(({ table }) => table.changes) === provisional.changes) {
-			return true;
-		}
-		const table = access.callers.refresh();
-		provisional.changes = table.changes;
-		if (this.#credentialIn(table) !== provisional.credential) {
-			return false;
-		}
-		const found = this.identify();
-		// Any change outdates the revision in a JWT. Only the loss of the permission matters here.
-		const current = typeof found === 'number' ? found : { ...found, revision: table.revision };
-		return provisional.requests?.every((request) => typeof this.checks.authorize(current, request) !== 'number') ?? false;
+	#certified(): Identity | null {
+		const { certificateName: user } = this;
+		return user === null || tokenOf(this) !== null ? null : { user, revision: ANY_REVISION, isCertificate: true };
 	}
 
-	#credentialIn(table: AuthTable): number | undefined {
-		return this.identity.isCertificate === true ? undefined : table.user(this.identity.user)?.credential;
+	#v2Identity(identity: Identity): Identity {
+		const { certificateName } = this;
+		return identity.v2Login !== undefined || certificateName === null ? identity : v2IdentityOfCertificate(certificateName);
 	}
 
 	#close(): void {
 		this.#isOver = true;
-		this.#provisional = null;
-		this.#cancelConfirmation?.();
+		this.#login = null;
+		this.checks.access.streams.delete(this);
 		this.#cancelLeaderless?.();
 	}
+}
+
+function credentialOf({ user, isCertificate }: Identity, table: AuthTable): number | undefined {
+	return isCertificate === true ? undefined : table.user(user)?.credential;
 }

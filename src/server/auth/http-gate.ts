@@ -12,9 +12,14 @@ import type { Access } from './access.ts';
 import { truncated } from './audit-keys.ts';
 import { authorize } from './callers.ts';
 import { type HttpUsers, identifyRequest, readBasic } from './http-users.ts';
-import { DIAGNOSTIC_PATHS, httpRuleOf } from './rules.ts';
+import { DIAGNOSTIC_PATHS, httpRuleOf, V2_DATA_PATHS } from './rules.ts';
 
-const UNAUTHORIZED: ReadonlySet<number> = new Set([CODES.user_empty.code, CODES.invalid_auth_token.code, CODES.auth_failed.code]);
+const UNAUTHORIZED: ReadonlySet<number> = new Set([
+	CODES.user_empty.code,
+	CODES.invalid_auth_token.code,
+	CODES.auth_failed.code,
+	CODES.v2_root_required.code,
+]);
 
 export interface HttpAccess extends Access {
 	readonly v3Users: Pick<HttpUsers, 'identifyByCertificate'>;
@@ -27,7 +32,7 @@ export function gateRoutes(access: HttpAccess, routes: readonly HttpRoute[]): re
 		if (rule === 'open' || rule === 'rpc') {
 			return route;
 		}
-		return { path: route.path, handle: whenAuthIsKnown(access, route.path, rule === 'v2' ? route.handle : gatedHandle(access, rule, route.handle)) };
+		return { path: route.path, handle: whenAuthIsKnown(access, route.path, rule === 'v2' ? route.handle : gatedHandle(access, rule, route)) };
 	});
 }
 
@@ -52,11 +57,13 @@ function whenAuthIsKnown(access: HttpAccess, path: string, handle: HttpRoute['ha
 	};
 }
 
-function gatedHandle(access: HttpAccess, rule: 'known' | 'root', handle: HttpRoute['handle']): HttpRoute['handle'] {
+function gatedHandle(access: HttpAccess, rule: 'known' | 'root', { path, handle }: HttpRoute): HttpRoute['handle'] {
+	const exposure = V2_DATA_PATHS.some((prefix) => path.startsWith(prefix)) ? 'v2' : 'v3';
 	return (request, response) => {
 		const from = addressOf(request.socket);
 		const serve = (found: Identity | number): void => {
-			const identity = authorize(access.readAuth, found, rule);
+			const user = authorize(access.readAuth, found, rule);
+			const identity = typeof user === 'number' ? user : access.readAuth((auth) => access.v2Root.check(auth, user, exposure)) || user;
 			auditHttpRequest(access, { request, from, found }, typeof identity === 'number' ? identity : CODES.ok.code);
 			if (response.destroyed) {
 				return;

@@ -1,13 +1,15 @@
 /** Authenticates an HTTP/1.1 request as a v3 user, by password (HTTP Basic), by token (with or without "Bearer"), or by client certificate. */
 import type { IncomingMessage } from 'node:http';
 import { CODES } from '../../base/error-codes.ts';
-import { loggedIn } from '../../state/auth/check-user.ts';
-import { ANONYMOUS, ANY_REVISION, type Identity } from '../../state/auth/identity.ts';
+import type { AuthTable } from '../../state/auth/auth-table.ts';
+import { checkRoot, loggedIn } from '../../state/auth/check-user.ts';
+import { ANY_REVISION, type Identity } from '../../state/auth/identity.ts';
 import { parseBasic } from '../http/basic-credentials.ts';
 import { addressOf, clientNameOf, secureSocketOf } from '../http/connection-caller.ts';
 import { pathOf } from '../http/router.ts';
 import type { Access } from './access.ts';
 import { authorize } from './callers.ts';
+import { isV2Root, v2IdentityOfCertificate } from './v2-root.ts';
 
 /**
  * A client sends this header to opt in to certificate authentication. The opt-in prevents CSRF, since a browser presents its certificate whichever
@@ -19,11 +21,11 @@ const DASHBOARD = /^(?:\/mod)?\/dashboard(?:\/|$)(.*)/;
 const TOKEN = /^(?:Bearer )?(\S+)$/i;
 const decoder = new TextDecoder();
 
-/** Calls `done` with the identity or an error code. The call is synchronous if auth is disabled. */
+/** Calls `done` with the identity or an error code. The call is synchronous unless a password or a token must be verified. */
 export function identifyRequest(access: Access, { headers, socket }: IncomingMessage, done: (found: Identity | number) => void): void {
 	const header = headers.authorization ?? '';
 	if (!access.readAuth(({ table }) => table.enabled)) {
-		done(ANONYMOUS);
+		access.v2Root.identify(header, addressOf(socket), done);
 		return;
 	}
 	const token = TOKEN.exec(header)?.[1];
@@ -102,12 +104,25 @@ export class HttpUsers {
 		}
 	}
 
+	/** Returns a function that reports whether a user that has just been admitted as root still has that role, and the same password. */
+	trackRoot(identity: Identity): () => boolean {
+		const { readAuth } = this.#access;
+		const credentialIn = (table: AuthTable): number | undefined =>
+			identity.revision === ANY_REVISION ? undefined : table.user(identity.user)?.credential;
+		const credential = readAuth(({ table }) => credentialIn(table));
+		return () => readAuth(({ table }) => credentialIn(table) === credential && checkRoot(table, identity) === CODES.ok.code);
+	}
+
 	/** Returns null unless the request presents a certificate, and either opts in to certificate authentication or comes from the dashboard. */
 	identifyByCertificate(request: IncomingMessage): Identity | null {
 		const optsIn = request.headers[USER_HEADER] === BY_CERTIFICATE;
-		const name = (optsIn || isFromDashboard(request)) && this.isAuthEnabled ? this.#nameInCertificate(request) : null;
+		const name = optsIn || isFromDashboard(request) ? this.#nameInCertificate(request) : null;
 		if (name === null) {
 			return null;
+		}
+		if (!this.isAuthEnabled) {
+			const identity = v2IdentityOfCertificate(name);
+			return this.#access.readAuth((auth) => (isV2Root(auth, identity) ? identity : null));
 		}
 		// A browser whose certificate names no user is asked for a password.
 		return this.#access.readAuth(({ table }) => (optsIn || table.user(name) !== null ? { user: name, revision: ANY_REVISION } : null));

@@ -1,6 +1,7 @@
 /**
  * JWT auth tokens, which carry the signed identity of their holder. Verification runs on another thread, so verified tokens are cached until they
  * expire. A token issued before the last change to users or roles is rejected by the auth revision check (auth/check-user.ts).
+ * The methods that require root skip that check, as in etcd. A token therefore also names the version of the password that it was issued for.
  */
 
 import { BoundedMap } from '../../base/bounded-map.ts';
@@ -12,13 +13,15 @@ import type { AuthTable } from '../../state/auth/auth-table.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import type { User } from '../../state/auth/operations.ts';
 import { JobQueue } from './job-queue.ts';
-import type { Tokens } from './tokens.ts';
+import type { AuthView, Tokens } from './tokens.ts';
 
 export interface JwtClaims {
 	readonly username: string;
 	readonly revision: number;
 	/** Unix time in seconds. */
 	readonly exp: number;
+	/** User.credential. Absent if etcd or another program issued the token. */
+	readonly credential?: number;
 }
 
 /** Signs and verifies tokens with the configured keys and algorithm. Implemented in server/transport/access/jwt-library.ts. */
@@ -34,6 +37,8 @@ export interface JwtPorts {
 	readonly signer: JwtSigner;
 	readonly unixSeconds: () => number;
 	readonly logger: Logger;
+	/** Returns the current users and roles. */
+	readonly table: () => AuthTable;
 }
 
 const VERIFIED_MAX = 4_096;
@@ -44,6 +49,7 @@ const TOKEN_CHARACTERS_MAX = 8_192;
 interface Verified {
 	readonly identity: Identity;
 	readonly exp: number;
+	readonly credential: number | undefined;
 }
 
 export class JwtTokens implements Tokens {
@@ -58,18 +64,17 @@ export class JwtTokens implements Tokens {
 		this.#ports = ports;
 	}
 
-	/** JWTs are not kept in the store, so this is the same as `find`. */
-	findCached(token: string): Identity | number | null {
-		return this.find(token);
+	find(token: string, { table }: Pick<AuthView, 'table'>): Identity | number | null {
+		return this.findCached(token, table);
 	}
 
-	find(token: string): Identity | number | null {
+	findCached(token: string, table: AuthTable): Identity | number | null {
 		const known = this.#verified.get(token);
 		if (known === undefined) {
 			return token.length > TOKEN_CHARACTERS_MAX ? CODES.invalid_auth_token.code : null;
 		}
 		if (known.exp > this.#ports.unixSeconds()) {
-			return known.identity;
+			return identityOf(known, table);
 		}
 		this.#verified.delete(token);
 		return CODES.invalid_auth_token.code;
@@ -93,9 +98,9 @@ export class JwtTokens implements Tokens {
 				done(CODES.invalid_auth_token.code);
 				return;
 			}
-			const identity = { user: read.username, revision: read.revision };
-			this.#verified.set(token, { identity, exp: read.exp });
-			done(identity);
+			const verified = { identity: { user: read.username, revision: read.revision }, exp: read.exp, credential: read.credential };
+			this.#verified.set(token, verified);
+			done(identityOf(verified, this.#ports.table()));
 		});
 	}
 
@@ -107,7 +112,7 @@ export class JwtTokens implements Tokens {
 			return;
 		}
 		const exp = Math.ceil(unixSeconds() + this.#ttlSeconds);
-		signer.sign({ username: user.name, revision: table.revision, exp }).then(
+		signer.sign({ username: user.name, revision: table.revision, exp, credential: user.credential }).then(
 			(token) => done(CODES.ok.code, token),
 			(error: unknown) => {
 				logger.log('error', 'failed to sign a token', { error: reasonOf(error) });
@@ -117,10 +122,17 @@ export class JwtTokens implements Tokens {
 	}
 }
 
+/** A lagging member has an earlier password version than the token, so only a later version invalidates the token. */
+function identityOf({ identity, credential }: Verified, table: AuthTable): Identity | number {
+	const isReplaced = credential !== undefined && (table.user(identity.user)?.credential ?? 0) > credential;
+	return isReplaced ? CODES.invalid_auth_token.code : identity;
+}
+
 /** Returns null if a claim is missing or invalid (etcd-io/etcd#15676). */
-export function readClaims({ username, revision, exp }: Readonly<Record<string, unknown>>): JwtClaims | null {
+export function readClaims({ username, revision, exp, credential }: Readonly<Record<string, unknown>>): JwtClaims | null {
 	if (typeof username !== 'string' || username === '' || typeof revision !== 'number' || typeof exp !== 'number') {
 		return null;
 	}
-	return Number.isSafeInteger(revision) && revision > 0 && Number.isFinite(exp) ? { username, revision, exp } : null;
+	const isValid = Number.isSafeInteger(revision) && revision > 0 && Number.isFinite(exp);
+	return isValid ? { username, revision, exp, ...(typeof credential === 'number' ? { credential } : {}) } : null;
 }

@@ -20,6 +20,7 @@ import { queueKeyOf, queueRangeOf } from '../concurrency/queue-keys.ts';
 import { decoded, type Failure } from '../grpc/service-context.ts';
 import { decodeWatchRequest } from '../grpc/watch-requests.ts';
 import { type KeyedPath, RPCS, type RpcPath } from '../rpc-table.ts';
+import type { Exposure } from './v2-root.ts';
 
 export interface Permission {
 	/** Returns 0 or an error code. */
@@ -97,6 +98,15 @@ export function permissionOf(path: RpcPath): Permission | null {
 		case 'applied':
 			return BY_REQUEST[path as KeyedPath];
 	}
+}
+
+/** Returns null for a method that reveals no keys, and stays open while only v2 auth is enabled. */
+export function exposureOf(path: RpcPath): Exposure | null {
+	const { rule } = RPCS[path];
+	if (rule === 'open' || rule === 'authenticated') {
+		return null;
+	}
+	return path === '/etcdserverpb.Maintenance/Snapshot' || path.startsWith('/etcdserverpb.Auth/') ? 'v2' : 'v3';
 }
 
 /** A malformed request of an authenticated caller passes, so that the handler, which uses the same decoder, reports it as malformed. */

@@ -19,7 +19,9 @@ import { refusalText } from '../tenants/refusals.ts';
 import type { TenantGate } from '../tenants/tenant-gate.ts';
 import type { Access } from './access.ts';
 import { auditRequest } from './audit.ts';
-import { type Permission, permissionOf } from './permissions.ts';
+import { exposureOf, type Permission, permissionOf } from './permissions.ts';
+import type { AuthView } from './tokens.ts';
+import type { Exposure } from './v2-root.ts';
 
 /** Receives the result of the checks. At most one method is called, once. A refusal has already been written to the audit log. */
 export interface Verdict {
@@ -38,6 +40,7 @@ export class RequestChecks {
 	readonly path: RpcPath;
 	readonly access: Access;
 	readonly permission: Permission | null;
+	readonly #exposure: Exposure | null;
 	readonly #tenants: TenantGate;
 	readonly #chargedKeys: ChargedKeys | null;
 	readonly #isProbe: boolean;
@@ -48,6 +51,7 @@ export class RequestChecks {
 		this.path = path;
 		this.access = access;
 		this.permission = permissionOf(path);
+		this.#exposure = exposureOf(path);
 		this.#tenants = tenants;
 		this.#chargedKeys = chargedKeysOf(path);
 		const { isProbe, shape, rule } = RPCS[path];
@@ -100,14 +104,20 @@ export class RequestChecks {
 			return found;
 		}
 		// The cached flag saves gets and puts a read transaction. It can lag behind the store for an instant, which their second check covers.
-		if (permission === null || (this.#isCheckedTwice && !access.callers.isAuthEnabled)) {
+		if (permission === null || (this.#isCheckedTwice && !access.callers.isAnyAuthEnabled)) {
 			return found;
 		}
-		return access.readAuth(({ table, view }) => {
+		return access.readAuth((auth) => {
+			const { table, view } = auth;
 			const identity = revalidated(table, found);
-			const code = table.enabled ? permission.check({ auth: table, identity, view }, request) : CODES.ok.code;
+			const code = table.enabled ? permission.check({ auth: table, identity, view }, request) : this.checkV2Root(auth, identity);
 			return code === CODES.ok.code ? identity : code;
 		});
+	}
+
+	/** The permission check while v3 auth is disabled. Returns 0 or an error code. */
+	checkV2Root(auth: AuthView, identity: Identity): number {
+		return this.#exposure === null ? CODES.ok.code : this.access.v2Root.check(auth, identity, this.#exposure);
 	}
 
 	/** Audits a refusal, and returns the error for the client. */

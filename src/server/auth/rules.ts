@@ -1,6 +1,6 @@
 /**
  * Defines the access rules, and assigns one to each HTTP path. rpc-table.ts does the same for RPCs. The member refuses to start if a route has no
- * rule (CVE-2026-33413). The rules apply only while auth is enabled.
+ * rule (CVE-2026-33413). The rules apply while v3 auth is enabled. v2-root.ts has those for a cluster with only v2 auth.
  */
 
 /**
@@ -46,6 +46,9 @@ export const HTTP_RULES: readonly (readonly [string, HttpRule])[] = [
 
 /** The routes that are also served in a cluster that has not formed (freshness.ts). They must then reveal no keys, users or backups. */
 export const DIAGNOSTIC_PATHS: readonly string[] = ['/debug/facts', '/dashboard/', '/mod/dashboard/', '/dashboard/events'];
+
+/** The prefixes of the routes that can reveal v2 keys and password hashes (v2-root.ts). */
+export const V2_DATA_PATHS: readonly string[] = ['/backups', '/debug/pprof'];
 
 /** Returns null if no rule matches the path. */
 export function httpRuleOf(path: string): HttpRule | null {

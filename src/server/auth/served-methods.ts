@@ -24,11 +24,15 @@ export interface ServedStream {
 	open(stream: RpcStream, caller: Caller): SingleRequestEvents;
 }
 
+export type MayRead = (range: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array }) => boolean;
+
 export interface BidiEvents extends Omit<RpcStreamEvents, 'message'> {
 	/** Returns null, or the reason why the handler refuses the request. */
 	request(bytes: Uint8Array, identity: Identity): Failure | null;
 	/** Reports a refused request after the responses to the earlier ones, because clients match responses to requests by their order. */
 	refuse(failure: Failure): void;
+	/** Ends the requests that have lost their permission. Absent if a request delivers no keys after its response. */
+	reauthorize?(mayRead: MayRead): void;
 }
 
 /** A method with any number of requests. */

@@ -3,7 +3,7 @@
  * opened. The handler is opened only then, so a stream without an admitted request holds none of the handler's resources.
  */
 
-import { GRPC } from '../../base/error-codes.ts';
+import { CODES, GRPC } from '../../base/error-codes.ts';
 import type { RpcStream } from '../../protocol/interfaces/rpc-engine.ts';
 import type { StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import type { Identity } from '../../state/auth/identity.ts';
@@ -71,6 +71,19 @@ export class SingleRequestStream extends GatedStream<SingleRequestEvents> {
 		super.canceled();
 	}
 
+	protected override beforeSend(): void {
+		if (!this.#isUnary) {
+			this.checks.access.streams.check();
+		}
+		super.beforeSend();
+	}
+
+	protected reauthorizeRequests(identity: Identity): void {
+		if (this.#request !== null && typeof this.checks.authorize(identity, this.#request) === 'number') {
+			this.abort(CODES.access_changed);
+		}
+	}
+
 	#admit(request: Uint8Array): void {
 		this.checks.admit({ request, peer: this }, { admitted: (identity) => this.#open(request, identity), refused: (failure) => this.abort(failure) });
 	}
@@ -80,7 +93,7 @@ export class SingleRequestStream extends GatedStream<SingleRequestEvents> {
 		this.#unaudited = request;
 		// Lock and Campaign are checked when their writes are applied. They must not fail afterward with an error that invites a retry.
 		if (!this.#isUnary) {
-			this.admitProvisionally(request);
+			this.keepAuthorized();
 		}
 		const events = this.#method.open(this, this);
 		this.events = events;

@@ -7,7 +7,7 @@ import type { ReadView } from '../../base/engine.ts';
 import { readAuthState } from '../../state/auth/auth-tree.ts';
 import { isV2AuthEnabled } from '../../state/v2/auth/auth-tree.ts';
 
-/** Assumes that --v2-anonymous-access is on, which is the default. */
+/** Assumes that --v2-anonymous-access is on. */
 export function isV2Exposed(view: ReadView): boolean {
 	return readAuthState(view).enabled && !isV2AuthEnabled(view);
 }

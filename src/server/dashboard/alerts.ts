@@ -410,7 +410,7 @@ function exposure(fresh: readonly MemberRow[]): readonly Alert[] {
 			member: '',
 			what: 'Authentication is enabled only for the v3 API',
 			cause: `On ${open.join(', ')}, unauthenticated clients can read and write v2 keys, take locks and list the members.`,
-			remedy: 'start every member with --v2-anonymous-access=false, or enable v2 authentication as well',
+			remedy: 'start every member with --v2-anonymous-access=false',
 		},
 	];
 }

@@ -12,6 +12,7 @@ import { checkRoot } from '../../state/auth/check-user.ts';
 import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import type { AuthFreshness } from '../auth/freshness.ts';
+import { isV2Only, isV2Root } from '../auth/v2-root.ts';
 import { type HttpRoute, methodRoute, parametersOf, sendText } from '../http/router.ts';
 import type { ClusterStates } from './cluster-states.ts';
 import { rangeOfPrefix } from './key-queries.ts';
@@ -23,6 +24,9 @@ import { type LastSent, StateEvents } from './state-events.ts';
 const PAGES_MAX = 100;
 /** Events are dropped while a dashboard has this many unsent bytes, so that a slow dashboard does not delay anything else. */
 const UNSENT_MAX = 2 ** 20;
+
+/** A number is the version of a v3 user's password. */
+type Login = number | 'no auth' | 'no user' | 'v2 root' | 'v2 guest';
 
 export interface EventStreams {
 	readonly route: HttpRoute;
@@ -39,15 +43,24 @@ export function eventStreams(states: ClusterStates, worker: ApiWorker, freshness
 		const code = worker.reader.read((view) => checkRoot(tables.of(view), identity));
 		return code === CODES.ok.code && freshness.isKnown ? whole : redacted;
 	};
-	/** The result changes if auth is enabled, or if the user is deleted or gets another password. */
-	const loginOf = ({ user }: Identity): number | 'no auth' | 'no user' => {
-		const table = worker.reader.read((view) => tables.of(view));
-		return table.enabled ? (table.user(user)?.credential ?? 'no user') : 'no auth';
-	};
+	/** The result changes if either kind of auth is enabled, or if the user is deleted or gets another password. */
+	const loginOf = (identity: Identity): Login =>
+		worker.reader.read((view) => {
+			const auth = { view, table: tables.of(view) };
+			if (isV2Only(auth)) {
+				return isV2Root(auth, identity) ? 'v2 root' : 'v2 guest';
+			}
+			return auth.table.enabled ? (auth.table.user(identity.user)?.credential ?? 'no user') : 'no auth';
+		});
 	const openTail = (prefix: string, after: number, response: ServerResponse, identity: Identity): KeyTail => {
 		const range = rangeOfPrefix(new Uint8Array(Buffer.from(prefix, 'base64')));
-		const authorize = (): number =>
-			!freshness.isKnown ? CODES.auth_unknown.code : worker.reader.read((view) => checkRange(tables.of(view), identity, range));
+		const login = loginOf(identity);
+		const authorize = (): number => {
+			if (!freshness.isKnown) {
+				return CODES.auth_unknown.code;
+			}
+			return loginOf(identity) === login ? worker.reader.read((view) => checkRange(tables.of(view), identity, range)) : CODES.access_changed.code;
+		};
 		const sendTail = (batch: TailBatch): boolean => send(response, Buffer.from(`event: tail\ndata: ${JSON.stringify(batch)}\n\n`));
 		const start = startAfter(after, { ...worker.reader.read(readStoreState), revision: worker.revision });
 		return new KeyTail(range, start, { worker, authorize, send: sendTail, reconnect: () => response.end() });

@@ -10,6 +10,7 @@ import type { User } from '../../state/auth/operations.ts';
 import type { Access } from '../auth/access.ts';
 import { SOURCE_TOKEN_SEPARATOR } from '../auth/callers.ts';
 import { LOGIN_FAILED } from '../auth/login-log.ts';
+import { v2TokenOf } from '../auth/v2-root.ts';
 import { failWithCode, headerMessage, type ServiceContext } from './service-context.ts';
 
 const { AuthenticateResponse } = etcdserverpb;
@@ -43,7 +44,7 @@ function verify(login: Login, retries: number): void {
 	const { context, name, password, call } = login;
 	const found = context.access.readAuth(({ table }) => (table.enabled ? table.user(name) : 'off'));
 	if (found === 'off') {
-		failWithCode(call, CODES.auth_not_enabled.code);
+		logInToV2(login);
 		return;
 	}
 	if (found?.noPassword === true) {
@@ -59,6 +60,14 @@ function verify(login: Login, retries: number): void {
 			issue(login, found, retries);
 		}
 	});
+}
+
+/** Any other caller than a v2 root gets etcd's error, after which clients continue without a token. */
+function logInToV2(login: Login): void {
+	const token = v2TokenOf(login);
+	login.context.access.v2Root.identify(token, login.call.remoteAddress, ({ v2Login }) =>
+		v2Login === undefined ? failWithCode(login.call, CODES.auth_not_enabled.code) : respond(login, token),
+	);
 }
 
 function issue(login: Login, verified: User, retries: number): void {

@@ -3,8 +3,8 @@
  * from the watch actor already encoded. Watch semantics are implemented in actors/watch/watch-actor.ts.
  */
 
-import { GRPC } from '../../base/error-codes.ts';
-import { encodeWatchRefused } from '../../protocol/etcdpb/watch-responses.ts';
+import { CODES, GRPC } from '../../base/error-codes.ts';
+import { encodeWatchCanceled, encodeWatchRefused } from '../../protocol/etcdpb/watch-responses.ts';
 import type { RpcStream } from '../../protocol/interfaces/rpc-engine.ts';
 import type { StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import type { WatchListener, WatchRequest, WatchStream } from '../../protocol/interfaces/watches.ts';
@@ -15,6 +15,7 @@ import { WatchCharges } from '../tenants/watch-charges.ts';
 import { formatRpcError } from './code-names.ts';
 import { endWithCode, type Failure, headerAt, type LimitedContext, UNREADABLE_MESSAGE } from './service-context.ts';
 import { WatchBarrier } from './watch-barrier.ts';
+import { WatchRanges, type WatchRangesOwner } from './watch-ranges.ts';
 import { decodeWatchRequest } from './watch-requests.ts';
 
 export function watchMethods(context: LimitedContext): Served<'etcdserverpb.Watch'> {
@@ -28,18 +29,23 @@ function refusalOf(context: LimitedContext, { grpc, text }: Failure): Uint8Array
 
 function openWatch(context: LimitedContext, stream: RpcStream): BidiEvents | number {
 	const charges = new WatchCharges();
-	const watch = context.worker.watches.open(new StreamListener(stream, charges));
+	const listener = new StreamListener(context, stream, charges);
+	const watch = context.worker.watches.open(listener);
 	if (typeof watch === 'number') {
 		return watch;
 	}
-	const watcher: Watcher = { context, stream, watch, charges, barrier: new WatchBarrier(context.worker, context.clock) };
+	listener.watch = watch;
+	const { ranges } = listener;
+	const watcher: Watcher = { context, stream, watch, charges, ranges, barrier: new WatchBarrier(context.worker, context.clock) };
 	return {
 		request: (bytes, identity) => handleRequest(watcher, bytes, identity),
 		refuse: (failure) => {
 			watcher.barrier.release();
 			charges.onCreate(null);
+			ranges.onCreate(null);
 			watch.refuse(refusalOf(context, failure));
 		},
+		reauthorize: (mayRead) => ranges.reauthorize(mayRead),
 		// As in etcd, a client that half-closes the stream keeps its watches.
 		halfClosed: () => {},
 		drained: () => watch.drained(),
@@ -50,22 +56,46 @@ function openWatch(context: LimitedContext, stream: RpcStream): BidiEvents | num
 	};
 }
 
-class StreamListener implements WatchListener {
+class StreamListener implements WatchListener, WatchRangesOwner {
+	readonly ranges = new WatchRanges(this);
+	watch: WatchStream | null = null;
+	readonly #context: LimitedContext;
 	readonly #stream: RpcStream;
 	readonly #charges: WatchCharges;
 
-	constructor(stream: RpcStream, charges: WatchCharges) {
+	constructor(context: LimitedContext, stream: RpcStream, charges: WatchCharges) {
+		this.#context = context;
 		this.#stream = stream;
 		this.#charges = charges;
 	}
 
 	response(bytes: Uint8Array): boolean {
+		if (this.ranges.drops(bytes)) {
+			return !this.#stream.isBackedUp;
+		}
 		this.#charges.onResponse(bytes);
-		return this.#stream.send(bytes);
+		const isWritable = this.#stream.send(bytes);
+		this.ranges.onSent(bytes);
+		return isWritable;
 	}
 
+	/** The watch of a streamed response is unknown. If it may be a revoked one, the client must resume its other watches on a new stream. */
 	streamed(message: StreamedMessage): void {
-		this.#stream.sendStreamed(message);
+		if (this.ranges.isRevoking) {
+			message.close();
+			this.watch?.close();
+			this.ended(CODES.access_changed.code);
+		} else {
+			this.#stream.sendStreamed(message);
+		}
+	}
+
+	revoke(watchId: bigint): void {
+		const { grpc, text } = CODES.permission_denied;
+		this.#charges.canceled(watchId);
+		this.watch?.cancel(watchId);
+		// The header has no revision, because a client might resume from it and miss the dropped events.
+		this.#stream.send(encodeWatchCanceled(headerAt(this.#context, 0), watchId, formatRpcError(grpc, text)));
 	}
 
 	ended(code: number): void {
@@ -79,6 +109,7 @@ interface Watcher {
 	readonly stream: RpcStream;
 	readonly watch: WatchStream;
 	readonly charges: WatchCharges;
+	readonly ranges: WatchRanges;
 	readonly barrier: WatchBarrier;
 }
 
@@ -106,12 +137,13 @@ function handleRequest(watcher: Watcher, bytes: Uint8Array, identity: Identity):
 	return null;
 }
 
-function create({ context: { tenants }, watch, charges, barrier }: Watcher, request: WatchRequest, identity: Identity): Failure | null {
+function create({ context: { tenants }, watch, charges, ranges, barrier }: Watcher, request: WatchRequest, identity: Identity): Failure | null {
 	const admitted = tenants.isOn ? tenants.admitWatch(identity, request.key) : null;
 	if (admitted !== null && typeof admitted !== 'function') {
 		return { grpc: GRPC.resourceExhausted, text: refusalText(admitted) };
 	}
 	charges.onCreate(admitted);
+	ranges.onCreate(request);
 	if (request.startRevision === 0) {
 		barrier.run((revision) => watch.create(request, revision));
 	} else {

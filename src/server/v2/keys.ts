@@ -62,6 +62,7 @@ interface Exchange extends ReplyTarget {
 /** A request that passed authorization. */
 interface Admitted extends Exchange {
 	readonly user: Uint8Array;
+	readonly isCurrent: () => boolean;
 	readonly parameters: Parameters;
 }
 
@@ -104,7 +105,7 @@ function serve(exchange: Exchange, form: Form): void {
 	const { parameters } = parsed;
 	exchange.authorizer.admit(request, exchange.response, accessOf(exchange, parameters), (admission) => {
 		if (admission.ok) {
-			serveAdmitted({ ...exchange, parameters, user: admission.user });
+			serveAdmitted({ ...exchange, parameters, user: admission.user, isCurrent: admission.isCurrent });
 		} else {
 			refuseKeys(exchange, admission);
 		}
@@ -119,7 +120,7 @@ function serveAdmitted(exchange: Admitted): void {
 	const { parameters } = exchange;
 	const method = exchange.request.method ?? '';
 	if (method === 'GET' && parameters.wait && !parameters.quorum) {
-		watchKeys(exchange);
+		watchKeys({ ...exchange, mayDeliver: (event) => exchange.authorizer.mayDeliver(event, exchange.isCurrent) });
 	} else if (method === 'GET' || method === 'HEAD') {
 		read(exchange);
 	} else {
@@ -135,10 +136,12 @@ function read(exchange: Admitted): void {
 		exchange.worker.awaitPromises(() => serveRead(exchange, what));
 	} else if (acceptOrRedirect({ ...exchange, routing: exchange.authorizer.routing(exchange.options.writeRouting) }, () => read(exchange))) {
 		exchange.worker.awaitLinearizable((code) => {
-			if (code === CODES.ok.code) {
+			if (code !== CODES.ok.code) {
+				sendRaftError(exchange, code);
+			} else if (exchange.isCurrent()) {
 				serveRead(exchange, what);
 			} else {
-				sendRaftError(exchange, code);
+				refuseKeys(exchange, { ok: false, busy: false });
 			}
 		});
 	}

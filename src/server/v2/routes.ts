@@ -9,13 +9,14 @@ import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { PeerStats } from '../../protocol/messages.ts';
 import { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
 import type { Audit } from '../auth/audit.ts';
+import { isToken } from '../auth/http-users.ts';
 import { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import { redirect } from '../http/request-target.ts';
 import { type HttpRoute, pathOf, sendNotFound } from '../http/router.ts';
 import type { MemberChanges } from '../members/member-changes.ts';
 import { auditedRoutes, auditResponse } from './audit-trail.ts';
 import { handleAuth } from './auth/auth-route.ts';
-import { V2Authorizer, type V2AuthorizerOptions, type V2AuthorizerPorts, type V2Passwords } from './auth/authorizer.ts';
+import { type Requirement, V2Authorizer, type V2AuthorizerOptions, type V2AuthorizerPorts, type V2Passwords } from './auth/authorizer.ts';
 import { readClusterId } from './cluster-view.ts';
 import { discoveryServiceRoute } from './discovery-service.ts';
 import { handleKeys, type V2Options } from './keys.ts';
@@ -110,9 +111,7 @@ function gatedHandle(worker: ApiWorker, authorizer: V2Authorizer, handle: HttpRo
 			handle(request, response);
 			return;
 		}
-		// Membership changes are authorized against v3 users, which need not exist in v2.
-		const isMemberChange = CHANGEABLE.test(pathOf(request.url ?? '/')) && request.method !== 'GET';
-		authorizer.admit(request, response, isMemberChange ? 'members' : 'known', (admission) => {
+		authorizer.admit(request, response, requirementOf(request), (admission) => {
 			const target = { request, response, clusterId: worker.reader.read(readClusterId) };
 			if (admission.ok) {
 				handle(request, response);
@@ -124,6 +123,15 @@ function gatedHandle(worker: ApiWorker, authorizer: V2Authorizer, handle: HttpRo
 			}
 		});
 	};
+}
+
+/** Membership changes, and the management of v2 users with a token, are authorized against v3 users, which need not exist in v2. */
+function requirementOf({ method, url = '/', headers }: IncomingMessage): Requirement {
+	const path = pathOf(url);
+	if (CHANGEABLE.test(path) && method !== 'GET') {
+		return 'members';
+	}
+	return isBelow(path, AUTH) && isToken(headers.authorization ?? '') ? 'root' : 'known';
 }
 
 export function v2Route(ports: V2Ports, options: V2Options): HttpRoute {

@@ -19,6 +19,8 @@ export interface WatchExchange extends ReplyTarget {
 	/** The decoded path below /v2/keys, with one character per byte (latin1). */
 	readonly path: string;
 	readonly parameters: Pick<Parameters, 'recursive' | 'stream' | 'waitIndex'>;
+	/** Returns false if the caller has lost its permission. */
+	readonly mayDeliver: (event: V2WatchEvent) => boolean;
 }
 
 const NEWLINE = 0x0a;
@@ -55,7 +57,15 @@ function open(exchange: WatchExchange, start: Start, makeBody: (response: Server
 	const opened = worker.v2Watches.open(
 		{ path, recursive: parameters.recursive, stream: parameters.stream, ...start },
 		{
-			event: (event) => body?.(event) ?? true,
+			event: (event) => {
+				if (exchange.mayDeliver(event)) {
+					return body?.(event) ?? true;
+				}
+				// The client retries, and then receives the refusal.
+				body = null;
+				response.end();
+				return false;
+			},
 			// The headers have already been sent, so an error cannot be reported. etcd clients retry if the response ends without an event.
 			ended: () => void response.end(),
 		},

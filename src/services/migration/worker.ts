@@ -9,7 +9,7 @@ import { CODES } from '../../base/error-codes.ts';
 import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
 import type { ApiWorker, DiskView, LeaderView, ReadDone } from '../../protocol/interfaces/api-worker.ts';
 import type { V2Watches } from '../../protocol/interfaces/v2-watches.ts';
-import type { Watches } from '../../protocol/interfaces/watches.ts';
+import type { MemberWatches } from '../../protocol/interfaces/watches.ts';
 import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
 import { isUnusable, isWritable } from '../../state/migration/record.ts';
 import type { KeyCounts } from '../../state/mvcc/key-counts.ts';
@@ -47,7 +47,7 @@ export class MigratingWorker implements ApiWorker {
 	readonly disk: DiskView;
 	readonly selfSlot: Slot;
 	readonly v2Watches: V2Watches;
-	readonly watches: Watches;
+	readonly watches: MemberWatches;
 	readonly pinRevision: ApiWorker['pinRevision'];
 	readonly queryStatus: ApiWorker['queryStatus'];
 	readonly queryProgress: ApiWorker['queryProgress'];
@@ -66,7 +66,10 @@ export class MigratingWorker implements ApiWorker {
 		this.disk = real.disk;
 		this.selfSlot = real.selfSlot;
 		this.v2Watches = real.v2Watches;
-		this.watches = { open: (listener) => (isUnusable(local.migration) ? CODES.migration_incomplete.code : real.watches.open(listener)) };
+		this.watches = {
+			open: (listener) => (isUnusable(local.migration) ? CODES.migration_incomplete.code : real.watches.open(listener)),
+			beforeDelivery: (check) => real.watches.beforeDelivery(check),
+		};
 		this.pinRevision = real.pinRevision.bind(real);
 		this.queryStatus = real.queryStatus.bind(real);
 		this.queryProgress = real.queryProgress.bind(real);

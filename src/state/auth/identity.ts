@@ -18,6 +18,8 @@ export interface Identity {
 	readonly isCertificate?: true;
 	/** The user's token for the etcd cluster, if the user logged in during a migration. It is not replicated. */
 	readonly sourceToken?: string;
+	/** The caller's v2 user, while only v2 auth is enabled. `hash` is that of the verified password, or null for a certificate. It is not replicated. */
+	readonly v2Login?: { readonly name: string; readonly hash: string | null };
 }
 
 /** The revision of a certificate's identity, which no change of users or roles outdates. It is the largest that a command's envelope can hold. */

@@ -1,7 +1,7 @@
 /**
- * Tests the v2 API while v3 auth is enabled. By default it stays open to anonymous clients, as in etcd, and the member logs a warning. With
- * --v2-anonymous-access=false, every route on every member is closed to them. In both cases, membership changes require v3's root, with any form of
- * credentials. Uses HTTP/1.1, as v2 clients do.
+ * Tests the v2 API while v3 auth is enabled. By default, every route on every member is closed to anonymous clients. With --enable-v2, it stays open,
+ * as in etcd, and the member logs a warning. In both cases, membership changes require v3's root, with any form of credentials. Uses HTTP/1.1, as v2
+ * clients do.
  */
 // Tier: extended
 
@@ -13,7 +13,7 @@ import { withCluster } from '../../support/members/cluster.ts';
 import { type Member, startMember } from '../../support/members/member.ts';
 import { DEAD_URL } from '../../support/network/dead-urls.ts';
 
-const FLAGS = { 'bcrypt-cost': '4', 'enable-v2': 'true' };
+const FLAGS = { 'bcrypt-cost': '4' };
 const WARNING = 'the v2 API still serves unauthenticated requests';
 const UNKNOWN_MEMBER = 'DELETE /v2/members/abc';
 const FORM = 'application/x-www-form-urlencoded';
@@ -69,8 +69,8 @@ async function statuses(member: Member, login: string | null): Promise<readonly 
 	return seen;
 }
 
-test('v2 anonymous access: by default the v2 API stays open as in etcd, a warning is logged, also on restart, and only root can change members', async () => {
-	const member = await startMember({ flags: FLAGS });
+test('v2 anonymous access: with --enable-v2 the v2 API stays open as in etcd, a warning is logged, also on restart, and only root can change members', async () => {
+	const member = await startMember({ flags: { ...FLAGS, 'enable-v2': 'true' } });
 	const client = new AuthClient(member.clientUrl);
 	try {
 		assert.equal(member.lines.filter((line) => line.includes(WARNING)).length, 0);
@@ -94,8 +94,8 @@ test('v2 anonymous access: by default the v2 API stays open as in etcd, a warnin
 	}
 });
 
-test('v2 anonymous access: when disabled, every route of every member rejects anonymous clients and serves users', () =>
-	withCluster(3, { flags: { ...FLAGS, 'v2-anonymous-access': 'false' } }, async (cluster) => {
+test('v2 anonymous access: by default, every route of every member rejects anonymous clients, and only root gets keys', () =>
+	withCluster(3, { flags: FLAGS }, async (cluster) => {
 		const leader = await cluster.leader();
 		const follower = await cluster.follower();
 		// Find the member that is neither this follower nor the leader now, because status requires a login once auth is enabled.
@@ -112,8 +112,13 @@ test('v2 anonymous access: when disabled, every route of every member rejects an
 			assert.equal((await send(member, 'GET /v2/keys/a', basic('ann', 'wrong'))).status, 401, 'a wrong password');
 			assert.deepEqual(
 				await statuses(member, basic('ann', 'ann')),
-				ROUTES.map(([what, status]) => [what, status]),
+				ROUTES.map(([what, status]) => [what, /\/keys|\/mod|\/new/.test(what) ? 401 : status]),
 				'a user',
+			);
+			assert.deepEqual(
+				await statuses(member, basic('root', 'root')),
+				ROUTES.map(([what, status]) => [what, status]),
+				'root',
 			);
 			for (const what of [UNKNOWN_MEMBER, 'GET /v2/auth/users', 'PUT /v2/auth/enable']) {
 				assert.equal((await send(member, what, basic('ann', 'ann'))).status, 401, what);

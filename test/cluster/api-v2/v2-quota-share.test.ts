@@ -35,7 +35,9 @@ after(async () => {
 	await member.kill();
 });
 before(async () => {
-	member = await startMember({ flags: { 'quota-backend-bytes': String(QUOTA_BYTES), 'value-compression': 'off', 'bcrypt-cost': '4' } });
+	member = await startMember({
+		flags: { 'enable-v2': 'true', 'quota-backend-bytes': String(QUOTA_BYTES), 'value-compression': 'off', 'bcrypt-cost': '4' },
+	});
 	await write('PUT', '/v2/keys/heartbeat', 'value=0');
 	await write('PUT', '/v2/keys/large', `value=${LARGE}`);
 	for (const line of ['user add root:r', 'user grant-role root root', 'auth enable']) {

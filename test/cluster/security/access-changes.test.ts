@@ -66,6 +66,8 @@ for (const [m1, m2] of CLUSTERS) {
 			assert.deepEqual(await sendToOthers('GET', '/v2/auth/users'), [401, 401]);
 		});
 
+		// While only v2 auth is enabled, an anonymous client cannot enable v3 auth.
+		await fetch(`${leader.clientUrl}/v2/auth/enable`, { method: 'DELETE', headers: { authorization: `Basic ${btoa('root:secret')}` } });
 		const root = await atLeader.enable('secret');
 		const ann = await atThird.login('ann', 'secret');
 		const watchOthers = () => Promise.all([atLeader, atThird].map((client) => mayWatch(client, ann)));

@@ -19,7 +19,7 @@ function flagsOf(ttl: string) {
 	return { 'auth-token': `jwt,sign-method=HS256,priv-key=${key},ttl=${ttl}`, 'bcrypt-cost': '4', 'election-timeout': '2000' };
 }
 
-test('jwt streams: an expired token creates no further watch', async (t) => {
+test('jwt streams: an expired token keeps its watch across a change of roles, but creates no further one', async (t) => {
 	const member = await startMember({ flags: flagsOf('5s') });
 	const client = new AuthClient(member.clientUrl);
 	t.after(() => Promise.all([client.close(), member.kill()]));
@@ -28,6 +28,9 @@ test('jwt streams: an expired token creates no further watch', async (t) => {
 	stream.create(KEY);
 	assert.equal((await stream.next()).canceled, false);
 	await eventually(async () => (await client.get('k', token)).status !== 0, { what: 'the token to expire' });
+	await client.change('RoleAdd', pb.AuthRoleAddRequest.encode({ name: 'other' }).finish(), await client.login('root', 'password'));
+	await client.put('k', await client.login('root', 'password'));
+	assert.equal((await stream.next()).events.length, 1);
 	stream.create(KEY);
 	assert.match((await stream.next()).cancel_reason, /invalid auth token/);
 });
@@ -44,6 +47,16 @@ test('jwt streams: an expired token renews no lease', async (t) => {
 	await eventually(async () => (await client.get('k', token)).status !== 0, { what: 'the token to expire' });
 	stream.sendBytes(renewal);
 	await assert.rejects(stream.next(), /invalid auth token/);
+});
+
+test("jwt streams: root's token manages users until its own password changes", async (t) => {
+	const member = await startMember({ flags: flagsOf('1h') });
+	const client = new AuthClient(member.clientUrl);
+	t.after(() => Promise.all([client.close(), member.kill()]));
+	const token = await client.enable('password');
+	await client.addOwner('ann', 'password', 'ann/', token);
+	await client.change('UserChangePassword', pb.AuthUserChangePasswordRequest.encode({ name: 'root', password: 'new' }).finish(), token);
+	assert.match((await client.call('/etcdserverpb.Auth/UserList', new Uint8Array(0), token)).message, /invalid auth token/);
 });
 
 test('jwt streams: a watch that is opened on a lagging member after a password change gets no event', async (t) => {

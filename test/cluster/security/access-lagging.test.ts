@@ -89,7 +89,7 @@ test('lagging member: a watch that is opened after an acknowledged revocation ge
 	const token = await addOwner('revoked');
 	world.relay.cut();
 	await revoke('revoked');
-	assert.match(await watchAcrossCatchUp('revoked', token), /has not caught up with the users and roles/);
+	assert.match(await watchAcrossCatchUp('revoked', token), /permission denied/);
 });
 
 test('lagging member: a watch survives the revocation of another user', async () => {
@@ -113,6 +113,6 @@ test('lagging member: a revocation that arrives in a snapshot also ends the watc
 	await Promise.all([first.restart(), second.restart()]);
 	root = await eventually(() => current.login('root', 'password'), { what: 'a login after the restarts' });
 	await revoke('installed');
-	assert.match(await watchAcrossCatchUp('installed', token, compactLogs), /has not caught up with the users and roles/);
+	assert.match(await watchAcrossCatchUp('installed', token, compactLogs), /permission denied/);
 	await third.waitForLog('installing a snapshot');
 });

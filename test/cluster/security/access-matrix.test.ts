@@ -79,8 +79,8 @@ before(async () => {
 	const leader = await world.cluster.leader();
 	// The relay passes the first bytes of each connection, so the snapshot must be too large to arrive in them.
 	await leader.client.put('ballast', randomBytes(1_000_000).toString('base64'));
-	await protectV2(first);
 	await protectV3(first);
+	await protectV2(first);
 	await untilLogCompacted(leader, await lastEntryOf(leader), () => post(leader, '/v3/kv/put', { key: btoa('filler') }));
 	await eventually(
 		async () => {
@@ -201,7 +201,8 @@ async function protectV2(member: Member): Promise<void> {
 }
 
 async function v2(member: Member, path: string, body: string): Promise<void> {
-	const response = await fetch(member.clientUrl + path, { method: 'PUT', body, headers: { 'content-type': 'application/x-www-form-urlencoded' } });
+	const headers = { ...root, 'content-type': 'application/x-www-form-urlencoded' };
+	const response = await fetch(member.clientUrl + path, { method: 'PUT', body, headers });
 	assert.ok(response.ok, `${path}: ${await response.text()}`);
 }
 

@@ -21,13 +21,13 @@ let token: string;
 
 before(async () => {
 	member = await startMember({ flags: { 'memory-budget': '16MiB', 'bcrypt-cost': '4' } });
+	client = new AuthClient(member.clientUrl);
+	token = await client.enable('secret');
 	const v2 = (method, path, body) =>
 		fetch(`${member.clientUrl}/v2/auth/${path}`, { method, body: JSON.stringify(body), headers: { Authorization: `Basic ${btoa('root:secret')}` } });
 	await v2('PUT', 'users/root', { user: 'root', password: 'secret' });
 	await v2('PUT', 'enable');
 	await v2('DELETE', 'roles/guest');
-	client = new AuthClient(member.clientUrl);
-	token = await client.enable('secret');
 });
 
 after(async () => {

@@ -1,8 +1,8 @@
 /**
  * Revokes a user's access while the user watches and writes on three members. Writes are authorized when they are applied, so no member accepts a
  * write that starts after the revocation was acknowledged. A new watch is authorized against the local member's applied state: it is rejected
- * immediately on the member that acknowledged the revocation, and on the others once they have served a linearizable read. An open watch keeps
- * receiving events. The same cases run against etcd.
+ * immediately on the member that acknowledged the revocation, and on the others once they have served a linearizable read. An open watch receives
+ * no later write. The same cases run against etcd, whose open watches continue.
  */
 // Tier: extended
 // Placement: own
@@ -54,6 +54,7 @@ interface Subject {
 	readonly root: string;
 	/** Another error for a write that overlaps the revocation. */
 	readonly alsoInFlight?: RegExp;
+	readonly keepsWatches?: boolean;
 }
 
 let cluster: Cluster;
@@ -65,7 +66,7 @@ before(async () => {
 	[cluster, etcd] = await Promise.all([startCluster(3, CHEAP), startEtcd(CHEAP)]);
 	[quorateSubject, etcdSubject] = await Promise.all([subjectOf(cluster.members), subjectOf([etcd])]);
 	// etcd deletes a user before it drops the user's tokens. A write that arrives in between has a valid token, but no permission.
-	etcdSubject = { ...etcdSubject, alsoInFlight: DENIED };
+	etcdSubject = { ...etcdSubject, alsoInFlight: DENIED, keepsWatches: true };
 });
 
 after(async () => {
@@ -131,10 +132,14 @@ async function openWatch(client: AuthClient, token: string, prefix: string): Pro
 	return watch;
 }
 
-/** Counts the events up to and including the one for `key`. */
+/** Counts the events up to and including the one for `key`. Throws if the watch ends first. */
 async function countUntil(watch: WatchStreamClient, key: string): Promise<number> {
 	for (let count = 0; ; ) {
-		for (const { kv } of (await watch.next()).events) {
+		const { events, canceled, cancel_reason } = await watch.next();
+		if (canceled) {
+			throw new Error(cancel_reason);
+		}
+		for (const { kv } of events) {
 			count += 1;
 			if (Buffer.from(kv?.key ?? '').toString() === key) {
 				return count;
@@ -157,7 +162,11 @@ async function refusalOfWatch(client: AuthClient, token: string, prefix: string)
 	}
 }
 
-async function checkRevocation({ clients, root, alsoInFlight }: Subject, name: string, { method, request, refusal }: Revocation): Promise<void> {
+async function checkRevocation(
+	{ clients, root, alsoInFlight, keepsWatches }: Subject,
+	name: string,
+	{ method, request, refusal }: Revocation,
+): Promise<void> {
 	const first = firstOf(clients);
 	const prefix = `${name}/`;
 	await first.addOwner(name, 'password', prefix, root);
@@ -188,17 +197,22 @@ async function checkRevocation({ clients, root, alsoInFlight }: Subject, name: s
 	assert.equal((await first.put(`${prefix}last`, root)).status, 0);
 	const total = writers.reduce((sum, { done }) => sum + done, 0);
 	for (const watch of watches) {
-		assert.equal(await countUntil(watch, `${prefix}last`), total + 1, 'an open watch receives every successful put, including later ones');
+		const count = countUntil(watch, `${prefix}last`);
+		if (keepsWatches) {
+			assert.equal(await count, total + 1, 'an open watch receives every successful put, including later ones');
+		} else {
+			await assert.rejects(count, refusal === DENIED ? DENIED : /users or roles have changed/);
+		}
 		watch.cancel();
 	}
 }
 
 for (const [i, [what, revocation]] of Object.entries(REVOCATIONS).entries()) {
-	test(`auth: revoke: ${what} while its user watches and writes on three members: new requests are rejected, open watches continue`, async () => {
+	test(`auth: revoke: ${what} while its user watches and writes on three members: new requests are rejected, open watches end`, async () => {
 		await checkRevocation(quorateSubject, `user${i}`, revocation);
 	});
 
-	test(`auth: revoke: ${what}: Debian's etcd behaves the same`, async () => {
+	test(`auth: revoke: ${what}: Debian's etcd rejects the same requests`, async () => {
 		await checkRevocation(etcdSubject, `user${i}`, revocation);
 	});
 }

@@ -89,12 +89,8 @@ ${table(
 )}
 ### The v2 API
 
-As in etcd, enabling v3 auth does not restrict the v2 API. Use one of these settings to restrict it:
-
-| Setting | Allowed callers |
-|---|---|
-| \`--v2-anonymous-access=false\` on every member, while v3 auth is enabled | any user |
-| \`PUT /v2/auth/enable\` | for keys, locks and leaders: v2 users according to their roles, and anonymous clients according to the \`guest\` role |
+Once either kind of auth is enabled, v2 keys need credentials. [Security](../how-to/security.md#protection-by-endpoint)
+has the rules, also for a cluster with only v2 auth.
 
 While v3 auth is enabled, membership changes through \`/v2/members\` require the v3 user \`root\`. So does the
 management of v2 users and roles under \`/v2/auth/\`, until v2 auth is enabled.

@@ -14,9 +14,17 @@ function settingsOf(...flags: readonly string[]): AuthSettings {
 	return outcome.config.auth;
 }
 
-test("config: auth: the defaults match etcd's", () => {
+test("config: auth: the defaults match etcd's, but v2 keys need credentials", () => {
 	const token = { kind: 'simple', ttlSeconds: 300 };
-	assert.deepEqual(settingsOf(), { token, bcryptCost: 10, auditLog: '', namesByCertificate: false, v2AnonymousAccess: true });
+	assert.deepEqual(settingsOf(), { token, bcryptCost: 10, auditLog: '', namesByCertificate: false, v2AnonymousAccess: false });
+});
+
+test('config: auth: an explicit --enable-v2 opens v2 keys, unless --v2-anonymous-access is given', () => {
+	const lines = [['--enable-v2'], ['--enable-v2=false'], ['--enable-v2', '--v2-anonymous-access=false'], ['--v2-anonymous-access']];
+	assert.deepEqual(
+		lines.map((flags) => settingsOf(...flags).v2AnonymousAccess),
+		[true, false, false, true],
+	);
 });
 
 test('config: auth: a JWT option is parsed', () => {

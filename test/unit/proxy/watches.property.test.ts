@@ -30,6 +30,7 @@ class Client {
 	readonly stream: WatchStream;
 	readonly problems: string[] = [];
 	isCanceled = false;
+	isEnded = false;
 	awaitsProgress = false;
 	/** The revision after which the client would resume. */
 	#reached: number;
@@ -41,7 +42,7 @@ class Client {
 		const startRevision = isHistorical ? Math.max(1, cluster.compacted, cluster.revision - random.below(20)) : 0;
 		this.start = isHistorical ? startRevision : cluster.revision + 1;
 		this.#reached = this.start - 1;
-		const listener = { response: (bytes: Uint8Array) => this.onResponse(bytes), ended: () => {} };
+		const listener = { response: (bytes: Uint8Array) => this.onResponse(bytes), ended: () => Object.assign(this, { isEnded: true }) };
 		const stream = watches.open(listener);
 		assert.ok(typeof stream !== 'number');
 		this.stream = stream;
@@ -133,14 +134,14 @@ for (const seed of testSeeds(RUNS)) {
 	});
 }
 
-test('proxy: watches: a client that has lost its permission is canceled when the upstream stream reopens', async () => {
+test('proxy: watches: a client that has lost its permission must reconnect when the upstream stream reopens', async () => {
 	const cluster = new FakeCluster();
 	const watches = new ProxyWatches({ channel: cluster.channel, keyspace: makeKeyspace(new Uint8Array(0)), broken: () => {} });
 	const client = new Client(watches, cluster, new SeededRandom(1));
 	await eventually(() => cluster.watchers === 1, { what: 'the watcher at the cluster', everyMs: 2 });
 	cluster.refusal = 'etcdserver: user name is empty';
 	cluster.breakAll();
-	await eventually(() => client.isCanceled, { what: 'the refusal', everyMs: 2 });
+	await eventually(() => client.isEnded, { what: 'the refusal', everyMs: 2 });
 	cluster.refusal = '';
 	cluster.write('a', false);
 	await new Promise((resolve) => setTimeout(resolve, 20));

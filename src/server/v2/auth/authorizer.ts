@@ -3,8 +3,9 @@
  * has verified. A request without credentials runs as the guest. A request with invalid credentials is rejected. Writes are authorized again when
  * they are applied (v2/execute.ts).
  *
- * While v3 auth is enabled, membership changes require the v3 root role. So does the management of v2 users and roles, until v2 auth is enabled. If
- * --v2-anonymous-access=false is also set, guests are rejected. Clients must then log in as v2 users, or as v3 users if v2 auth is disabled.
+ * Unless anonymous access is on, the guest gets no key while either kind of auth is enabled. With only v3 auth, keys require the v3 root role, because
+ * v3 permissions do not cover v2 keys. While v3 auth is enabled, membership changes require that role. So does the management of v2 users and roles,
+ * until v2 auth is enabled.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { EngineReader, ReadView } from '../../../base/engine.ts';
@@ -14,6 +15,7 @@ import { isV2AuthEnabled, readUser } from '../../../state/v2/auth/auth-tree.ts';
 import { GUEST, type KeyAccess, mayAccess, mayAdminister } from '../../../state/v2/auth/permissions.ts';
 import type { Credentials } from '../../auth/credentials.ts';
 import { type HttpUsers, isToken } from '../../auth/http-users.ts';
+import { V2_NAMESPACE } from '../../auth/v2-root.ts';
 import { parseBasic } from '../../http/basic-credentials.ts';
 import { addressOf, clientNameOf, issuerNamesOf, secureSocketOf } from '../../http/connection-caller.ts';
 import { inputOf } from '../../http/request-input.ts';
@@ -36,7 +38,7 @@ export interface V2AuthorizerPorts {
 	readonly worker: { readonly reader: EngineReader };
 	readonly passwords: V2Passwords;
 	/** If absent, v3 auth is treated as disabled. */
-	readonly v3Users?: Pick<HttpUsers, 'isAuthEnabled' | 'admit'> | undefined;
+	readonly v3Users?: Pick<HttpUsers, 'isAuthEnabled' | 'admit' | 'trackRoot'> | undefined;
 	/** Proposes writes, and enforces v2's share of the backend quota (quota-share.ts). If absent, no share is enforced. */
 	readonly share?: V2Writer | undefined;
 }
@@ -45,8 +47,11 @@ export interface V2AuthorizerPorts {
 export type Requirement = KeyAccess | 'known' | 'root' | 'members';
 
 export type Admission =
-	/** `user` is the v2 user whose permissions apply. `identity` is the v3 user, if v3 authenticated the request. */
-	| { readonly ok: true; readonly user: Uint8Array; readonly identity: Identity }
+	/**
+	 * `user` is the v2 user whose permissions apply. `identity` is the v3 user, if v3 authenticated the request. For a request for keys, `isCurrent`
+	 * reports whether the users and roles still allow it.
+	 */
+	| { readonly ok: true; readonly user: Uint8Array; readonly identity: Identity; readonly isCurrent: () => boolean }
 	/** `busy` means that the password was not checked, because too many checks are in progress or too many logins have failed. */
 	| { readonly ok: false; readonly busy: boolean };
 
@@ -54,14 +59,14 @@ const REFUSED: Admission = { ok: false, busy: false };
 const BUSY: Admission = { ok: false, busy: true };
 /** The v2 user as which the v3 root manages v2 users and roles. */
 const V2_ROOT = Buffer.from('root');
-/** A prefix for user names, so that a v2 user and a v3 user with the same name have separate login rate limits. */
-const NAMESPACE = 'v2:';
 /** Makes a browser send the credentials that it has stored for this member. The dashboard relies on this to read v2 keys. */
 const CHALLENGE = 'Basic realm="quorate", charset="UTF-8"';
 
 export class V2Authorizer {
 	readonly #ports: V2AuthorizerPorts;
 	readonly #options: V2AuthorizerOptions;
+	/** The events after which no kind of auth was found enabled. One write can wake thousands of watchers, which then share one check. */
+	readonly #publicEvents = new WeakSet<object>();
 
 	constructor(options: V2AuthorizerOptions, ports: V2AuthorizerPorts) {
 		this.#options = options;
@@ -87,7 +92,6 @@ export class V2Authorizer {
 	/** Calls `done` synchronously unless a password must be verified. If the client disconnects during verification, `done` is never called. */
 	admit(request: IncomingMessage, response: ServerResponse, required: Requirement, done: (admission: Admission) => void): void {
 		const { reader } = this.#ports.worker;
-		const { requiresLogin } = this;
 		const isOn = reader.read(isV2AuthEnabled);
 		if (this.#isForV3(request, required, isOn)) {
 			this.#admitUserOfV3(request, response, required, done);
@@ -95,14 +99,17 @@ export class V2Authorizer {
 		}
 		if (!isOn) {
 			auditAdmission(response, GUEST, true);
-			done({ ok: true, user: GUEST, identity: ANONYMOUS });
+			done({ ok: true, user: GUEST, identity: ANONYMOUS, isCurrent: () => this.#allows(GUEST, null, required) });
 			return;
 		}
-		const authorize = (user: Uint8Array): void => {
-			// The store, and with it the reader, may have been replaced while the password was verified.
-			const may = !(requiresLogin && user === GUEST) && this.#ports.worker.reader.read((view) => mayDo(view, user, required));
+		const authorize = (user: Uint8Array, hash: string | null = null): void => {
+			const isCurrent = (): boolean => this.#allows(user, hash, required);
+			const may = isCurrent();
 			auditAdmission(response, user, may);
-			done(may ? { ok: true, user, identity: ANONYMOUS } : REFUSED);
+			if (user === GUEST && this.#options.anonymousAccess === false) {
+				response.setHeader('WWW-Authenticate', CHALLENGE);
+			}
+			done(may ? { ok: true, user, identity: ANONYMOUS, isCurrent } : REFUSED);
 		};
 		const header = request.headers.authorization ?? '';
 		if (header === '') {
@@ -116,7 +123,7 @@ export class V2Authorizer {
 		}
 		const stored = reader.read((view) => readUser(view, basic.name));
 		const attempt = {
-			name: NAMESPACE + basic.name.toString('utf8'),
+			name: V2_NAMESPACE + basic.name.toString('utf8'),
 			storedHash: stored?.hash ?? '',
 			password: basic.password,
 			remoteAddress: addressOf(request.socket),
@@ -128,11 +135,23 @@ export class V2Authorizer {
 			}
 			// The password may have changed while the attempt was waiting.
 			if (code === CODES.ok.code && this.#ports.worker.reader.read((view) => readUser(view, basic.name))?.hash === attempt.storedHash) {
-				authorize(basic.name);
+				authorize(basic.name, attempt.storedHash);
 			} else {
 				done(code === CODES.too_many_requests.code ? BUSY : REFUSED);
 			}
 		});
+	}
+
+	/** True if an event may be sent to a watcher that was admitted earlier. The event must already have been read from the store. */
+	mayDeliver(event: object, isCurrent: () => boolean): boolean {
+		if (this.#publicEvents.has(event)) {
+			return true;
+		}
+		if (this.#ports.v3Users?.isAuthEnabled === true || this.#ports.worker.reader.read(isV2AuthEnabled)) {
+			return isCurrent();
+		}
+		this.#publicEvents.add(event);
+		return true;
 	}
 
 	/** Checks the caller before memory is reserved for a large body. The request must still be admitted once its parameters are known. */
@@ -140,6 +159,19 @@ export class V2Authorizer {
 		inputOf(response.req)?.authenticateWith((done) =>
 			this.admit(response.req, response, required(), (admission) => done(admission.ok ? 'authenticated' : () => refuse(admission))),
 		);
+	}
+
+	/** `hash` is that of the password that the user has presented, or null if it has presented none. */
+	#allows(user: Uint8Array, hash: string | null, required: Requirement): boolean {
+		const { requiresLogin } = this;
+		// The store, and with it the reader, may have been replaced since the request arrived.
+		return this.#ports.worker.reader.read((view) => {
+			if (!isV2AuthEnabled(view)) {
+				return !requiresLogin;
+			}
+			const isLoggedIn = user === GUEST ? this.#options.anonymousAccess !== false : hash === null || readUser(view, user)?.hash === hash;
+			return isLoggedIn && mayDo(view, user, required);
+		});
 	}
 
 	/** True if the request must come from a v3 user. */
@@ -152,17 +184,19 @@ export class V2Authorizer {
 		return this.#ports.v3Users?.isAuthEnabled === true && (required === 'members' || !isV2AuthOn || hasToken);
 	}
 
-	/** Authorizes the request against v3 users. Per-key permissions do not apply: any v3 user may do anything that does not require root. */
+	/** Authorizes the request against v3 users. Any of them may read the members and the statistics. */
 	#admitUserOfV3(request: IncomingMessage, response: ServerResponse, required: Requirement, done: (admission: Admission) => void): void {
-		const rule = required === 'members' || required === 'root' ? 'root' : 'known';
-		this.#ports.v3Users?.admit(request, rule, (found) => {
+		const { v3Users, worker } = this.#ports;
+		v3Users?.admit(request, required === 'known' ? 'known' : 'root', (found) => {
 			if (response.destroyed) {
 				return;
 			}
 			if (typeof found !== 'number') {
 				auditAdmission(response, Buffer.from(found.user, 'utf8'), true);
-				const needsV2Root = required === 'root' && this.#ports.worker.reader.read(isV2AuthEnabled);
-				done({ ok: true, user: needsV2Root ? V2_ROOT : GUEST, identity: found });
+				const needsV2Root = required === 'root' && worker.reader.read(isV2AuthEnabled);
+				const isRoot = v3Users.trackRoot(found);
+				const isCurrent = (): boolean => isRoot() && !worker.reader.read(isV2AuthEnabled);
+				done({ ok: true, user: needsV2Root ? V2_ROOT : GUEST, identity: found, isCurrent });
 				return;
 			}
 			response.setHeader('WWW-Authenticate', CHALLENGE);

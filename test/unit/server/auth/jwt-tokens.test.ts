@@ -49,7 +49,7 @@ class Issuer {
 
 	constructor(signMethod: SignMethod, keys: Pick<JwtSettings, 'publicKey' | 'privateKey'>) {
 		const signer = openJwtSigner({ kind: 'jwt', signMethod, ...keys, ttlMs: 60_000 });
-		this.tokens = new JwtTokens(60, { signer, unixSeconds: () => this.now, logger: SILENT });
+		this.tokens = new JwtTokens(60, { signer, unixSeconds: () => this.now, logger: SILENT, table: () => NO_AUTH });
 	}
 
 	issue(): Promise<readonly [number, string]> {
@@ -57,7 +57,7 @@ class Issuer {
 	}
 
 	find(token: string): Promise<Identity | number> {
-		const found = this.tokens.find(token);
+		const found = this.tokens.findCached(token, NO_AUTH);
 		return found === null ? new Promise((resolve) => this.tokens.findAsync(token, resolve)) : Promise.resolve(found);
 	}
 }
@@ -74,9 +74,9 @@ for (const [method, keys] of Object.entries(PAIRS)) {
 		const [code, token] = await issuer.issue();
 		assert.equal(code, CODES.ok.code);
 		assert.deepEqual(await issuer.find(token), { user: 'ann', revision: 1 });
-		assert.deepEqual(issuer.tokens.find(token), { user: 'ann', revision: 1 });
+		assert.deepEqual(issuer.tokens.findCached(token, NO_AUTH), { user: 'ann', revision: 1 });
 		issuer.now += 61;
-		assert.equal(issuer.tokens.find(token), INVALID);
+		assert.equal(issuer.tokens.findCached(token, NO_AUTH), INVALID);
 		assert.equal(await new Issuer(method as SignMethod, keys).find(`${token}x`), INVALID);
 	});
 }

@@ -1,0 +1,94 @@
+/** While only v2 auth is enabled, no route serves a key without credentials, and the v2 root can still use all of them. */
+// Placement: own
+// Needs: etcdctl
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { makeTempDirectory } from '../../support/cleanup.ts';
+import { AuthClient } from '../../support/clients/auth-client.ts';
+import { etcdctl, mustEtcdctl } from '../../support/clients/etcdctl.ts';
+import { quorateCtl } from '../../support/clients/quorate-ctl.ts';
+import type { WatchStreamClient } from '../../support/clients/watch-stream.ts';
+import { type Member, startMember } from '../../support/members/member.ts';
+
+const KEY = JSON.stringify({ key: btoa('k') });
+/** The routes that also stay closed with --enable-v2, because they lead to v2 keys and password hashes. */
+const V2_DATA = [['POST /v3/maintenance/snapshot', '{}'], ['POST /v3/auth/user/list', '{}'], ['GET /backups/list']];
+const KEYS = [['GET /v2/keys/'], ['GET /new'], ['POST /v3/kv/range', KEY], ['POST /v3/kv/put', KEY], ['GET /dashboard/keys'], ['GET /debug/slow']];
+const PROBES = [['GET /health'], ['GET /metrics'], ['GET /v2/members'], ['POST /v3/maintenance/status', '{}']];
+
+let member: Member;
+let likeEtcd: Member;
+let client: AuthClient;
+let early: WatchStreamClient;
+
+function start(flags: Record<string, string>): Promise<Member> {
+	return startMember({ flags: { 'bcrypt-cost': '4', 'backup-target': makeTempDirectory('backups'), ...flags } });
+}
+
+before(async () => {
+	[member, likeEtcd] = await Promise.all([start({}), start({ 'enable-v2': 'true' })]);
+	client = new AuthClient(member.clientUrl);
+	early = client.watch('');
+	early.create({ key: Buffer.from('k') });
+	await early.next();
+	const users = ['root', 'web'].map((user) => [`PUT /v2/auth/users/${user}`, JSON.stringify({ user, password: 'right' })]);
+	for (const each of [member, likeEtcd]) {
+		assert.equal((await served(each, [...users, ['PUT /v2/auth/enable']])).length, 3);
+	}
+});
+
+after(async () => {
+	for (const each of [client, member.client, likeEtcd.client]) {
+		each.close();
+	}
+	await Promise.all([member.kill(), likeEtcd.kill()]);
+});
+
+/** Returns the routes that succeed. */
+async function served({ clientUrl }: Member, routes: readonly string[][], login?: string): Promise<readonly string[][]> {
+	const found: string[][] = [];
+	for (const route of routes) {
+		const [method, path] = route[0].split(' ');
+		const headers = login === undefined ? {} : { authorization: `Basic ${btoa(login)}` };
+		const response = await fetch(clientUrl + path, { method, headers, body: route[1] });
+		const isRefused = (await response.text()).includes('only v2 authentication') || !response.ok;
+		found.push(...(isRefused ? [] : [route]));
+	}
+	return found;
+}
+
+for (const login of [undefined, 'root:wrong', 'web:right']) {
+	test(`only v2 auth: ${login ?? 'an anonymous client'} gets no key`, async () => {
+		assert.deepEqual(await served(member, [...V2_DATA, ...KEYS, ...PROBES], login), PROBES);
+	});
+}
+
+test('only v2 auth: the v2 root may use every route', async () => {
+	assert.deepEqual(await served(member, [...V2_DATA, ...KEYS], 'root:right'), [...V2_DATA, ...KEYS]);
+});
+
+test('only v2 auth: a watch from before it was enabled gets no later write', async () => {
+	await assert.rejects(early.next(), /users or roles have changed/);
+});
+
+test("only v2 auth: --enable-v2 keeps etcd's guest role and open v3 keys, but no way to the v2 data", async () => {
+	assert.deepEqual(await served(likeEtcd, [...V2_DATA, ...KEYS]), KEYS);
+});
+
+test('only v2 auth: the refusal of a snapshot names --user, with which etcdctl and quorate ctl work', async () => {
+	const save = ['snapshot', 'save', join(makeTempDirectory('snapshot'), 'db')];
+	assert.match((await etcdctl([member.clientUrl], save)).stderr, /log in as a v2 user with the root role \(--user\)/);
+	await mustEtcdctl([member.clientUrl], ['--user=root:right', ...save]);
+	for (const command of [save, ['backup', 'list']]) {
+		const { code, stderr } = await quorateCtl(member.clientUrl, ['--user=root:right', ...command]);
+		assert.equal(code, 0, stderr);
+	}
+});
+
+test('only v2 auth: the v2 root can enable v3 auth', async () => {
+	for (const command of ['user add root:v3', 'user grant-role root root', 'auth enable']) {
+		await mustEtcdctl([member.clientUrl], ['--user=root:right', ...command.split(' ')]);
+	}
+	await mustEtcdctl([member.clientUrl], ['--user=root:v3', 'get', 'k']);
+});
