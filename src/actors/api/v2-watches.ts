@@ -106,7 +106,7 @@ export class WorkerV2Watches implements V2Watches {
 			left = this.#deliver(left);
 		}
 		if (this.#lagging.size > 0 && left > 0) {
-			this.#ports.read((view) => this.#catchUp(view, readState(view).index));
+			this.#catchUp();
 		}
 		if (this.#mayHaveEvents || this.#lagging.size > 0 || this.#deliveries.length > 0) {
 			this.#ports.wake();
@@ -212,7 +212,8 @@ export class WorkerV2Watches implements V2Watches {
 		this.#mayHaveEvents = false;
 	}
 
-	#catchUp(view: ReadView, index: number): void {
+	/** Events are delivered outside the read transaction, because a listener reads the store to check its permission. */
+	#catchUp(): void {
 		let catchUpsLeft = V2_WATCH_CATCH_UPS_PER_ITERATION;
 		for (const watcher of this.#lagging) {
 			if (catchUpsLeft === 0) {
@@ -221,15 +222,18 @@ export class WorkerV2Watches implements V2Watches {
 			catchUpsLeft -= 1;
 			// Move it to the back of the queue.
 			this.#lagging.delete(watcher);
-			const events = readEvents(view, watcher.next, V2_WATCH_SLICE_EVENTS);
-			const [first] = events;
-			if (first !== undefined && first.index > watcher.next && watcher.next < oldestEventIndex(view)) {
+			const { events, index, hasGap } = this.#ports.read((view) => {
+				const events = readEvents(view, watcher.next, V2_WATCH_SLICE_EVENTS);
+				const hasGap = (events[0]?.index ?? 0) > watcher.next && watcher.next < oldestEventIndex(view);
+				return { events, index: readState(view).index, hasGap };
+			});
+			if (hasGap) {
 				watcher.end();
 				continue;
 			}
 			watcher.catchUp(events, index, (event) => this.#encode(event));
 			if (watcher.isReady) {
-				this.#classify(watcher, view, index);
+				this.#ports.read((view) => this.#classify(watcher, view, readState(view).index));
 			}
 		}
 	}

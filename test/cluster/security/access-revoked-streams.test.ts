@@ -149,9 +149,9 @@ test('revoked streams: a v2 long poll from before auth was enabled ends without 
 test('revoked streams: a v2 stream of a v3 user ends with its root role', async () => {
 	const authorization = await addUser('admin');
 	await change('UserGrantRole', { user: 'admin', role: 'root' });
-	const response = await fetch(`${member.clientUrl}/v2/keys/admin?wait=true&stream=true`, { headers: { authorization } });
-	const reader = response.body.getReader();
 	await putV2('admin');
+	const response = await fetch(`${member.clientUrl}/v2/keys/admin?wait=true&stream=true&waitIndex=1`, { headers: { authorization } });
+	const reader = response.body.getReader();
 	assert.equal((await reader.read()).done, false);
 	await change('UserRevokeRole', { name: 'admin', role: 'root' });
 	await putV2('admin');
