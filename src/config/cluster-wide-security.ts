@@ -25,7 +25,7 @@ export function clusterWideSecurity({ clientTls, peerTls, auth, access, enableGr
 		cors: access.origins.join(),
 		'host-whitelist': access.hosts.join(),
 		'enable-grpc-gateway': String(enableGrpcGateway),
-		'enable-v2': enableV2 ? '' : 'false',
+		'enable-v2': enableV2 && !auth.v2AnonymousAccess ? '' : String(enableV2),
 	});
 }
 

@@ -46,7 +46,7 @@ for lease in $(etcdctl lease list | tail -n +2 | sort); do etcdctl lease timetol
 ETCDCTL_USER=app:app-secret etcdctl get /app/color
 ETCDCTL_USER= etcdctl get /app/color 2>&1 | grep -o 'user name is empty' | head -1 || true
 quorate tenant list
-curl --silent --show-error --fail --location $ETCDCTL_ENDPOINTS/v2/keys/old`;
+curl --silent --show-error --fail --location --user root:secret $ETCDCTL_ENDPOINTS/v2/keys/old`;
 
 const server = await startBucketServer([BUCKET]);
 
