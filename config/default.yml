@@ -32,7 +32,7 @@ listen-metrics-urls: ""
 
 # Serve the v2 API (/v2), the etcd 0.4 modules (/mod) and the v2 discovery service. If false, these paths return 404 and
 # the v2 keys stay in the store. Defaults to false if this member joined a cluster with v2 disabled, or was migrated
-# from an etcd member with v2 disabled.
+# from an etcd member with v2 disabled. Setting it to true also changes the default of --v2-anonymous-access.
 # enable-v2: true
 
 # ---- Clustering (used only on an empty data directory) ----
@@ -192,8 +192,7 @@ cert-file: ""
 # Key (PEM) of --cert-file.
 key-file: ""
 
-# Require a client certificate signed by a CA in --trusted-ca-file or, if that is not set, by a CA that the system
-# trusts.
+# Require a client certificate signed by a CA in --trusted-ca-file, which must be set.
 client-cert-auth: false
 
 # CAs (PEM) for verifying client certificates. If set, clients must present a certificate.
@@ -221,8 +220,7 @@ peer-cert-file: ""
 # Key (PEM) of --peer-cert-file.
 peer-key-file: ""
 
-# Require peers to present a certificate signed by a CA in --peer-trusted-ca-file or, if that is not set, by a CA that
-# the system trusts.
+# Require peers to present a certificate signed by a CA in --peer-trusted-ca-file, which must be set.
 peer-client-cert-auth: false
 
 # CAs (PEM) for verifying peer certificates. If set, connecting peers must present a certificate.
@@ -277,8 +275,8 @@ bcrypt-cost: 10
 cors: ""
 
 # Comma-separated host names accepted in plaintext HTTP requests, to prevent DNS rebinding. '*' accepts all. By default,
-# any host is accepted, with one exception: a browser request over loopback must have a Host header of localhost, an IP
-# address, or a name in --advertise-client-urls.
+# any host is accepted, with one exception: a browser request must have a Host header of localhost, an IP address, or a
+# name in --advertise-client-urls.
 host-whitelist: ""
 
 # ---- Operation ----
@@ -514,9 +512,9 @@ unsafe-allow-unpatched-lmdb: false
 # redirect, forward.
 v2-write-routing: "redirect"
 
-# Allow v2 requests without credentials while v3 auth is enabled, as etcd does. If false, they are rejected with 401.
-# Applies to the key, lock, leader election, member, statistics and discovery endpoints.
-v2-anonymous-access: true
+# Keep v2 auth and v3 auth independent, as etcd does: v3 auth leaves the v2 API open, and v2 auth leaves v3 keys open
+# and admits the guest role. If false, no key is served without credentials while either kind of auth is enabled.
+# v2-anonymous-access: false
 
 # ---- Threads and overload (quorate only) ----
 

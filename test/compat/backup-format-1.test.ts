@@ -1,7 +1,7 @@
 /**
  * Checks that this build reads all data written by the commits 97e76144 (the first with backup format 1), c930bd53 (data format 2), 2b6cf482,
- * 6b736ae3, 052b9a85 and 54ff9dc3, and still has their flags and metrics. Each commit's folder contains the data directories of a stopped and a killed
- * member, a snapshot, and a backup target with two backups and the log archive.
+ * 6b736ae3, 052b9a85, 54ff9dc3 and 70a90c39, and still has their flags and metrics. Each commit's folder contains the data directories of a stopped and
+ * a killed member, a snapshot, and a backup target with two backups and the log archive.
  */
 // Tier: extended
 import assert from 'node:assert/strict';
@@ -24,6 +24,7 @@ const SAMPLES = [
 	{ commit: '6b736ae3', first: { revision: 10, hash: 0xb0c2adaf }, last: { revision: 216, hash: 0x56f5f68c }, logEnd: '2027-01-01T10:25:17.610Z' },
 	{ commit: '052b9a85', first: { revision: 13, hash: 0x9b6e39d1 }, last: { revision: 216, hash: 0x0fa8290d }, logEnd: '2027-01-02T15:38:20.058Z' },
 	{ commit: '54ff9dc3', first: { revision: 53, hash: 0xe5958c37 }, last: { revision: 216, hash: 0xc9cc5857 }, logEnd: '2027-01-04T06:33:27.905Z' },
+	{ commit: '70a90c39', first: { revision: 23, hash: 0x79629895 }, last: { revision: 216, hash: 0xbb55cf22 }, logEnd: '2027-01-05T12:21:36.017Z' },
 ].map((sample) => ({ ...sample, samples: new Samples(sample.commit) }));
 type Sample = (typeof SAMPLES)[number];
 

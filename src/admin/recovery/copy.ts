@@ -12,7 +12,7 @@ import { IDENTITY_FILE } from '../../storage/data-dir/member-identity.ts';
 import { ETCD_WAL_RECORD } from '../../storage/data-dir/takeover-record.ts';
 import { writeWalRecord } from '../../storage/data-dir/wal-move.ts';
 import { scratchOf } from '../../storage/data-dir/wal-plan.ts';
-import { CLONE_FILES } from '../../storage/fs/clone-marker.ts';
+import { DATA_MARKERS } from '../../storage/fs/clone-marker.ts';
 import { fsyncDirectory, fsyncFile } from '../../storage/fs/durable-files.ts';
 import { isDiskFull } from '../../storage/fs/full-disk.ts';
 import { copySegments } from '../../storage/wal/files/copy.ts';
@@ -36,7 +36,7 @@ const LEFT_OUT = [
 	'lock.holder',
 	'lock.sock',
 ];
-const DATA = ['log', LOCAL_WAL, 'store', 'sweep-owed', 'founders.json', IDENTITY_FILE, FORCED_MARKER, ...CLONE_FILES];
+const DATA = ['log', LOCAL_WAL, 'store', 'sweep-owed', 'founders.json', IDENTITY_FILE, FORCED_MARKER, ...DATA_MARKERS];
 const READERS = 'lock.mdb';
 
 /**

@@ -12,7 +12,7 @@ import { FatalError } from '../../base/exit-codes.ts';
 import { JOINED_FILE } from '../../base/invitations.ts';
 import { readOnlyHint } from '../../base/reason.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
-import { CLONE_FILES } from '../fs/clone-marker.ts';
+import { DATA_MARKERS } from '../fs/clone-marker.ts';
 import { asDiskFault, createDirectory, ensureDirectory, isTemporary, removeMatching, replaceFile, temporaryName } from '../fs/durable-files.ts';
 import { isDiskFull } from '../fs/full-disk.ts';
 import { heldPath, holdDirectory, requireInPlace } from '../fs/held-directories.ts';
@@ -301,7 +301,7 @@ function inspect(path: string, flag: string, options: DataDirectoryOptions): Dir
 
 /** True for a temporary file left by an interrupted first boot, and for the markers of data that has been deleted. */
 function isLeftOver(name: string): boolean {
-	if (CLONE_FILES.includes(name)) {
+	if (DATA_MARKERS.includes(name)) {
 		return true;
 	}
 	return (

@@ -15,7 +15,7 @@ import { heldPath } from './held-directories.ts';
 const CLONE_MARKER = 'clone-detected';
 const FORCED_AT = 'forced-at';
 /** These files describe the member's data, and must not outlast it. */
-export const CLONE_FILES: readonly string[] = [CLONE_MARKER, FORCED_AT, ABSTENTION_MARKER];
+export const DATA_MARKERS: readonly string[] = [CLONE_MARKER, FORCED_AT, ABSTENTION_MARKER];
 
 /** Returns the error that must end the process. `witness` is the ID of the member that detected the clone. */
 export function markAsClone(directory: string, witness: string): FatalError {
