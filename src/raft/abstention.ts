@@ -10,16 +10,9 @@
  *
  * The voters of the first election are a quorum, so a cluster never needs the vote of a member that abstains while all members are running.
  */
-import { type Index, NO_MEMBER } from '../base/brand.ts';
+import { NO_MEMBER } from '../base/brand.ts';
 import type { Replica } from './replica.ts';
-
-/** The entry with the initial membership, which every founding member writes itself. */
-const BOOTSTRAP_INDEX = 1;
-
-/** True if this member may vote for a candidate, which may be itself, whose log ends at `lastIndex`. */
-export function mayElect(replica: Replica, lastIndex: Index): boolean {
-	return !replica.isAbstaining || lastIndex <= BOOTSTRAP_INDEX;
-}
+import { BOOTSTRAP_INDEX } from './state.ts';
 
 export function maybeEndAbstention(replica: Replica): void {
 	if (replica.isAbstaining && replica.leader !== NO_MEMBER && replica.log.matches(replica.log.applied, replica.term)) {

@@ -7,7 +7,7 @@
 import { unreachable } from '../base/assert.ts';
 import { type Index, NO_MEMBER, type RequestId, type Slot, type Term } from '../base/brand.ts';
 import type { Random } from '../base/random.ts';
-import { hasAlwaysBeenAlone, maybeEndAbstention, mayElect } from './abstention.ts';
+import { hasAlwaysBeenAlone, maybeEndAbstention } from './abstention.ts';
 import { onApplied, onFetchedForStore, takeApply } from './applying.ts';
 import { maybeCampaignAlone, maybeTakeOver, onVoteDurable, tickElection } from './candidate.ts';
 import { evictEntries, onCheckpointed } from './compaction.ts';
@@ -114,7 +114,7 @@ export class RaftCore {
 	}
 
 	mayElect(lastIndex: Index): boolean {
-		return mayElect(this.#replica, lastIndex);
+		return this.#replica.mayElect(lastIndex);
 	}
 
 	/** The highest index that this member has promised as the leader of the current term, or 0. */

@@ -3,7 +3,6 @@ import { assert } from '../base/assert.ts';
 import { type Index, NO_MEMBER, type Slot, type Term } from '../base/brand.ts';
 import { FatalError } from '../base/exit-codes.ts';
 import type { Random } from '../base/random.ts';
-import { mayElect } from './abstention.ts';
 import { ApplyWindow } from './apply-window.ts';
 import type { BootState, RaftConfig } from './config.ts';
 import { ForwardDeduplicator } from './forward-deduplicator.ts';
@@ -14,7 +13,7 @@ import { DEFAULT_PRIORITY, type StartedTransfer } from './placement/report.ts';
 import { isOnlyVoter, isVoter, membersOf } from './quorum.ts';
 import { RaftLog } from './raft-log.ts';
 import { followerState, type RoleState } from './role-state.ts';
-import { ENTRY_KIND, type EntryKind, type HardState, type Membership } from './state.ts';
+import { BOOTSTRAP_INDEX, ENTRY_KIND, type EntryKind, type HardState, type Membership } from './state.ts';
 import { StorageLedger } from './storage-ledger.ts';
 import { randomizedTimeout, type Timing } from './tuning/timing.ts';
 import { TuningState } from './tuning/tuner.ts';
@@ -149,7 +148,12 @@ export class Replica {
 	 */
 	get isPromotable(): boolean {
 		const isCurrent = Math.min(this.log.commit, this.membershipUpTo) <= this.log.applied;
-		return isVoter(this.membership, this.self) && isCurrent && this.install === null && !this.isDiskStalled && mayElect(this, this.log.last);
+		return isVoter(this.membership, this.self) && isCurrent && this.install === null && !this.isDiskStalled && this.mayElect(this.log.last);
+	}
+
+	/** True if this member may vote for a candidate, which may be itself, whose log ends at `lastIndex` (abstention.ts). */
+	mayElect(lastIndex: Index): boolean {
+		return !this.isAbstaining || lastIndex <= BOOTSTRAP_INDEX;
 	}
 
 	/**
@@ -207,7 +211,7 @@ export class Replica {
 		assert(this.log.last === 0 && this.log.applied === 0, 'bootstrap with a non-empty log or store');
 		this.term = Math.max(this.term, 1) as Term;
 		this.appendEntry(1 as Term, ENTRY_KIND.membership, data);
-		this.log.commitTo(1 as Index);
+		this.log.commitTo(BOOTSTRAP_INDEX);
 	}
 }
 

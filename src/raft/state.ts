@@ -28,6 +28,9 @@ export interface Entry {
 	readonly data: Uint8Array;
 }
 
+/** The entry with the initial membership, which every founding member writes itself. */
+export const BOOTSTRAP_INDEX = 1 as Index;
+
 export const NO_ENTRIES: readonly Entry[] = [];
 
 /** While a snapshot is being installed, the log stores the snapshot's entry ID, called the mark. NO_MARK means that no install is in progress. */

@@ -1,6 +1,5 @@
 /** Handles vote and pre-vote requests (thesis 3.4, 3.6.1, 9.6). Learners respond too, since they may be voters in a newer configuration. */
 import { type Index, NO_MEMBER, type Slot } from '../base/brand.ts';
-import { mayElect } from './abstention.ts';
 import { onCandidateBehind, onPreVoteGranted } from './failover.ts';
 import type { Envelope, PreVoteRequest, VoteRequest } from './message.ts';
 import type { Replica } from './replica.ts';
@@ -24,7 +23,7 @@ export function hasLiveLeader(replica: Replica): boolean {
 export function onVoteRequest(replica: Replica, envelope: Envelope, request: VoteRequest): void {
 	const { from } = envelope;
 	sendMembershipCommit(replica, from, request.lastIndex);
-	if (!canVoteFor(replica, from) || !replica.log.isUpToDate(request.lastIndex, request.lastTerm) || !mayElect(replica, request.lastIndex)) {
+	if (!canVoteFor(replica, from) || !replica.log.isUpToDate(request.lastIndex, request.lastTerm) || !replica.mayElect(request.lastIndex)) {
 		replica.draft.send(from, replica.term, { kind: 'vote_reply', granted: false });
 		return;
 	}
@@ -43,7 +42,7 @@ export function onPreVoteRequest(replica: Replica, envelope: Envelope, request: 
 	sendMembershipCommit(replica, from, request.lastIndex);
 	const isUpToDate = replica.log.isUpToDate(request.lastIndex, request.lastTerm);
 	const hasVote = term > replica.term || (term === replica.term && canVoteFor(replica, from));
-	const granted = hasVote && isUpToDate && mayElect(replica, request.lastIndex);
+	const granted = hasVote && isUpToDate && replica.mayElect(request.lastIndex);
 	replica.draft.send(from, granted ? term : replica.term, { kind: 'pre_vote_reply', granted });
 	if (granted) {
 		onPreVoteGranted(replica);

@@ -88,7 +88,7 @@ for (const [line, exitCode, expected] of [
 	['check perf --help', 0, /Usage:\n +quorate ctl check perf/],
 	['version', 0, /^quorate Version: /],
 	['doctr', 2, /unknown command doctr \(did you mean doctor\?\)/],
-	['member lsit', 0, /did you mean list\?/],
+	['member lsit', 1, /did you mean list\?/],
 	['pki inti', 2, /did you mean init\?/],
 	['import --data-dri x', 2, /did you mean --data-dir\?/],
 	['ctl get --max-recv-bytes 4MiB --prefxi', 1, /did you mean --prefix\?/],

@@ -19,6 +19,7 @@ export const OPERATIONS: ProveGroup = {
 		'lost-disks': {
 			shows: 'a minority of three or five voters loses its disks: no order of booting loses a write, also over reverse connections or by discovery',
 			files: ['test/cluster/members/lost-disks.test.ts'],
+			environment: {},
 			inBothPlacements: true,
 			release: { minutes: 4, isOptional: true, placement: 'own' },
 		},

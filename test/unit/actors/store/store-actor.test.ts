@@ -344,7 +344,6 @@ test('store: restore: an installed snapshot is announced to Raft, to all workers
 	assert.deepEqual(
 		harness.posted.map(({ to, workerId, message }) => [to, workerId, message.kind]),
 		[
-			['raft', 0, 'restored'],
 			['api', 0, 'settled'],
 			['api', 1, 'settled'],
 			['watch', 0, 'changed'],
@@ -352,6 +351,7 @@ test('store: restore: an installed snapshot is announced to Raft, to all workers
 			['raft', 0, 'members_changed'],
 			['api', 0, 'member_status_changed'],
 			['api', 1, 'member_status_changed'],
+			['raft', 0, 'restored'],
 			['api', 0, 'store_moved'],
 			['api', 1, 'store_moved'],
 			['watch', 0, 'store_moved'],
