@@ -18,6 +18,7 @@ import { openJsonLogger } from '../src/runtime/logging/json-logger.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
 import { memoryBytes } from '../src/runtime/process-limits.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
+import { NOT_RESTORED } from '../src/state/members/restored-state.ts';
 import { readAbstention, writeAbstention } from '../src/storage/fs/abstention-marker.ts';
 import { FreezeProbe } from '../src/storage/fs/freeze-probe.ts';
 import { fileOnEachVolume } from '../src/storage/wal/files/write-check.ts';
@@ -58,7 +59,7 @@ export const open: OpenActor<'raft'> = async ({ config, self, outbox, executor, 
 				tailSettledBytesMax: TAIL_SETTLED_BYTES_MAX,
 				boot: self.boot,
 			},
-			identity: { id: self.memberId, name: config.name },
+			identity: { id: self.memberId, name: config.name, startedEmpty: self.restoredState === NOT_RESTORED },
 			placement: { priority: config.leaderPriority, isAutomatic: config.leaderPlacement === 'auto', holdMilliseconds: config.manualLeaderHold },
 			bootstrap: self.bootstrap,
 			apiWorkers: config.apiLanes,

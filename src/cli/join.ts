@@ -16,10 +16,14 @@ const PAUSE_MILLISECONDS = 500;
 
 /** Throws if this member would bootstrap its cluster a second time. Unreachable members may not have started yet, so it then starts and abstains. */
 export async function refuseIfKnown(config: Config, tls: PeerTls, own: { readonly memberId: string; readonly clusterId: string }): Promise<void> {
-	const responses = await queryAll(otherUrls(config), tls);
-	refuseIfFounded(own, responses.filter(isMemberList));
+	const queryPeers = async (): Promise<readonly ReportedCluster[]> => {
+		const reports = (await queryAll(otherUrls(config), tls)).filter(isMemberList);
+		refuseIfFounded(own, reports);
+		return reports;
+	};
+	const reports = await queryPeers();
 	if (config.backups !== null) {
-		await (await import('./lost-data.ts')).refuseIfBackedUp(config, own.clusterId, responses.filter(isMemberList));
+		await (await import('./lost-data.ts')).refuseIfBackedUp(config, { clusterId: own.clusterId, reports }, queryPeers);
 	}
 }
 

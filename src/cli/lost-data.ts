@@ -5,31 +5,51 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FatalError } from '../base/exit-codes.ts';
 import type { Config } from '../config/config.ts';
+import type { BackupTargetSettings } from '../config/settings/backups.ts';
 import { runWork } from '../services/backups/run.ts';
 import type { ReportedCluster } from '../state/members/joining.ts';
 import { NOT_RESTORED } from '../state/members/restored-state.ts';
 
 const LIST_MILLISECONDS_MAX = 10_000;
+/** The time for a founder that is merely late to find a peer with data. Its peer port stays closed meanwhile, so empty founders form no quorum. */
+const PEERS_MILLISECONDS_MAX = 10_000;
+const POLL_MILLISECONDS = 500;
 
-/** `reports` are the responses of the other founders. */
-export async function refuseIfBackedUp(config: Config, clusterId: string, reports: readonly ReportedCluster[]): Promise<void> {
-	if (config.backups === null || !completesEmptyQuorum(config.initialCluster.length, clusterId, reports)) {
+/** `queryPeers` returns the responses of the other founders, and `reports` is its first result. */
+export async function refuseIfBackedUp(
+	{ backups, dataDir, initialCluster }: Config,
+	{ clusterId, reports }: { readonly clusterId: string; readonly reports: readonly ReportedCluster[] },
+	queryPeers: () => Promise<readonly ReportedCluster[]>,
+): Promise<void> {
+	if (backups === null || hasPeerWithData(clusterId, reports)) {
 		return;
 	}
-	const listing = runWork<'list'>({ task: 'list', where: { settings: config.backups } });
-	const listed = await Promise.race([listing, sleep(LIST_MILLISECONDS_MAX, null, { ref: false })]);
-	// The other founders may have formed the cluster since they responded, and have made a backup of revision 1.
-	const newest = listed?.ok === true ? listed.value.backups.findLast((backup) => backup.clusterId === clusterId && backup.revision > 1) : undefined;
-	if (newest !== undefined) {
-		const fact = `--data-dir=${config.dataDir} is empty, but --backup-target=${config.backups.target} has backups of this cluster, such as ${newest.name}`;
-		const remedies = 'mount the volume with the data, restore it with quorate import latest, or give a new cluster another --backup-target';
-		throw new FatalError('member_known', `${fact}: ${remedies}`);
+	const newest = await newestBackupOf(clusterId, backups);
+	if (newest === null) {
+		return;
 	}
+	const hasPeers = initialCluster.length > 1;
+	for (const end = performance.now() + PEERS_MILLISECONDS_MAX; hasPeers && performance.now() < end; await sleep(POLL_MILLISECONDS)) {
+		if (hasPeerWithData(clusterId, await queryPeers())) {
+			return;
+		}
+	}
+	const fact = `--data-dir=${dataDir} is empty, but --backup-target=${backups.target} has backups of this cluster, such as ${newest}`;
+	const ifLate = hasPeers ? 'if other members still have the data, start them first. Otherwise, ' : '';
+	const remedies = 'mount the volume with the data, restore it with quorate import latest, or give a new cluster another --backup-target';
+	throw new FatalError('member_known', `${fact}: ${ifLate}${remedies}`);
 }
 
-/** False for a founder that is merely late: its peers either report a cluster that has run, or do not respond. */
-export function completesEmptyQuorum(founders: number, clusterId: string, reports: readonly ReportedCluster[]): boolean {
-	const own = reports.filter((report) => report.clusterId === clusterId);
-	const hasData = own.some(({ members, restoredState = NOT_RESTORED }) => restoredState !== NOT_RESTORED || members.some(({ name }) => name !== ''));
-	return !hasData && own.length + 1 > founders / 2;
+export function hasPeerWithData(clusterId: string, reports: readonly ReportedCluster[]): boolean {
+	const hasData = ({ members, restoredState = NOT_RESTORED }: ReportedCluster): boolean =>
+		restoredState !== NOT_RESTORED || members.some(({ name }) => name !== '');
+	return reports.some((report) => report.clusterId === clusterId && hasData(report));
+}
+
+/** Returns the backup's name. A backup of revision 1 has no keys to protect. */
+async function newestBackupOf(clusterId: string, settings: BackupTargetSettings): Promise<string | null> {
+	const listing = runWork<'list'>({ task: 'list', where: { settings } });
+	const listed = await Promise.race([listing, sleep(LIST_MILLISECONDS_MAX, null, { ref: false })]);
+	const backups = listed?.ok === true ? listed.value.backups : [];
+	return backups.findLast((backup) => backup.clusterId === clusterId && backup.revision > 1)?.name ?? null;
 }

@@ -73,7 +73,7 @@ export async function serve(
 	const found = await findFounders(await ensureCertificates({ ...configured, dataDir: directory.path }), directory, logger);
 	const certificates = await openCertificates(found, logger);
 	const findSeparateStore = await refuseSeparateStore(found, directory.identity, certificates.peer);
-	const self = await resolveIdentity(found, directory, { tls: certificates.peer, logger });
+	const self = await resolveIdentity(found, directory, { tls: certificates.peer, logger, pools });
 	const config = { ...found, ...plan.resolved, enableV2: v2Flag ?? v2Default(directory, logger), ...v2Routing(found, settings, directory) };
 	const ends = { exit: exitWith, exitEndsThreads: endsThreads() };
 	const renewal = await openRenewal(config, self, { tls: certificates.peer, logger });
@@ -242,7 +242,7 @@ async function refuseWrongMember(config: Config, { path, identity, isNew, otherF
 async function resolveIdentity(
 	config: Config,
 	directory: DataDirectory,
-	{ tls, logger }: { readonly tls: TlsMaterial | null; readonly logger: Logger },
+	{ tls, logger, pools }: { readonly tls: TlsMaterial | null; readonly logger: Logger } & Pick<EarlyThreads, 'pools'>,
 ): Promise<Self> {
 	const founding = bootstrapCluster(config, (bytes) => createHash('sha1').update(bytes).digest());
 	const isFirstBoot = directory.identity === null;
@@ -254,6 +254,8 @@ async function resolveIdentity(
 			writeV2Default(directory.path, joined.servesV2);
 			writeV2Forwarding(directory.path, joined.forwardsV2);
 		} else {
+			// The backups are listed by a child process, which must not take the place of a starting thread under a tight limit of tasks.
+			await Promise.allSettled(config.backups === null ? [] : pools);
 			await refuseIfKnown(config, tls, { memberId, clusterId });
 			if (programName() === 'etcd') {
 				// etcd has no v2 API, and v3 authentication does not protect it, so a change of the program must not open it.

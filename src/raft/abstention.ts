@@ -8,7 +8,8 @@
  * 2. It has applied an entry of the current leader's term, and thus has all entries that were committed in earlier terms. That leader also knows
  *    what the member has acknowledged in the current term, and its heartbeat ends a member that lacks those entries (follower.ts).
  *
- * The voters of the first election are a quorum, so a cluster never needs the vote of a member that abstains while all members are running.
+ * The voters of the first election are a quorum, and --strict-reconfig-check refuses a removal that would leave too few of them. While all members
+ * are running, a cluster therefore needs no vote of a member that abstains.
  */
 import { NO_MEMBER } from '../base/brand.ts';
 import type { Replica } from './replica.ts';

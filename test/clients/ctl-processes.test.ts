@@ -211,7 +211,7 @@ describe('clients: quorate ctl: processes', WITHIN, () => {
 	});
 
 	test('the command and its descendants end if lock is killed', async () => {
-		const { holder, running } = await lockWithChildren(['killed']);
+		const { holder, running } = await lockWithChildren(['ended']);
 		await holder.end('SIGKILL');
 		await eventually(() => running().length === 0, { what: 'the end of the processes' });
 	});

@@ -194,7 +194,7 @@ function openRaft({ memberContext, dice, logger, boot, isUp }: ActorContext, mai
 				isAutomatic: plan.leadership.isAutomatic,
 				holdMilliseconds: plan.leadership.holdMicroseconds / MILLISECOND,
 			},
-			identity: { id: memberContext.id, name: `member ${slot}` },
+			identity: { id: memberContext.id, name: `member ${slot}`, startedEmpty: true },
 			bootstrap: memberContext.isFounder ? bootstrapCommand(plan) : null,
 			apiWorkers: plan.lanes,
 			watchWorkers: WATCH_WORKERS,

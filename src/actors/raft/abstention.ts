@@ -4,6 +4,7 @@
  * A member publishes its name only after the end of its abstention is durable. If the name is known earlier, it was published from another data
  * directory.
  */
+import { FatalError } from '../../base/exit-codes.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { ClusterMember } from '../../protocol/messages.ts';
 import type { RaftCore } from '../../raft/core.ts';
@@ -17,14 +18,19 @@ export interface AbstentionMarker {
 	set(isAbstaining: boolean): void;
 }
 
+export interface MemberOrigin extends MemberNames {
+	/** False if the member's first data came from a restore or from etcd. The old machines of such a member prove no loss. */
+	readonly startedEmpty: boolean;
+}
+
 export class Abstention {
-	readonly #identity: MemberNames;
+	readonly #identity: MemberOrigin;
 	readonly #marker: AbstentionMarker;
 	readonly #logger: Logger;
 	#isMarked: boolean;
 	#hasWarned = false;
 
-	constructor(identity: MemberNames, { marker, logger }: { readonly marker: AbstentionMarker; readonly logger: Logger }) {
+	constructor(identity: MemberOrigin, { marker, logger }: { readonly marker: AbstentionMarker; readonly logger: Logger }) {
 		this.#identity = identity;
 		this.#marker = marker;
 		this.#logger = logger;
@@ -37,12 +43,12 @@ export class Abstention {
 
 	/** The store reports the members before the applied index, so this check comes before the core can end the abstention. */
 	membersChanged(members: readonly ClusterMember[]): void {
-		if (members.some(({ id, name }) => id === this.#identity.id && name !== '')) {
-			this.recognized();
+		if (this.#isMarked && members.some(({ id, name }) => id === this.#identity.id && name !== '')) {
+			throw members.length === 1 ? foundedTwiceError(this.#identity) : dataLostError(this.#identity);
 		}
 	}
 
-	/** Called when the store or a peer has this member's name. The peer's report ends the member without waiting for a leader. */
+	/** Called when a peer has this member's name. That ends the member without waiting for a leader. */
 	recognized(): void {
 		if (this.#isMarked) {
 			throw dataLostError(this.#identity);
@@ -50,10 +56,10 @@ export class Abstention {
 	}
 
 	received(core: RaftCore, { from, message }: Envelope): void {
-		if (core.hasAlwaysBeenAlone) {
+		if (this.#identity.startedEmpty && core.hasAlwaysBeenAlone) {
 			// The first member of a cluster that has grown was started empty with its original options. The marker keeps it from serving after a restart.
 			this.#marker.set(true);
-			throw dataLostError(this.#identity);
+			throw foundedTwiceError(this.#identity);
 		}
 		const isRequest = message.kind === 'pre_vote_request' || message.kind === 'vote_request';
 		if (this.#isMarked && !this.#hasWarned && isRequest && !core.mayElect(message.lastIndex)) {
@@ -70,4 +76,11 @@ export class Abstention {
 			this.#isMarked = false;
 		}
 	}
+}
+
+function foundedTwiceError({ id, name }: MemberNames): FatalError {
+	const fact = `member ${id} founded a new cluster in this data directory, but an earlier cluster with the same ID still has other members`;
+	const ifLost = `to return to that cluster, move the directory aside, and run 'quorate member replace ${name}' on the host of another member`;
+	const ifNew = 'To keep the data in this directory instead, stop those members for good, and start this one once with --force-new-cluster';
+	return new FatalError('member_known', `${fact}: ${ifLost}. ${ifNew}`);
 }

@@ -22,9 +22,8 @@ import type { FetchPurpose } from '../../raft/input.ts';
 import type { RaftRole } from '../../raft/output.ts';
 import { DEFAULT_PLACEMENT, type PlacementSettings } from '../../raft/placement/planner.ts';
 import type { Entry } from '../../raft/state.ts';
-import type { MemberNames } from '../../state/members/joining.ts';
 import { type Actor, type Outbox, postToAll } from '../actor.ts';
-import { Abstention, type AbstentionMarker } from './abstention.ts';
+import { Abstention, type AbstentionMarker, type MemberOrigin } from './abstention.ts';
 import { bootState, toAppend, toColumns, toEntries, toFrame } from './columns.ts';
 import { RaftMeter } from './metrics.ts';
 import { NO_PLACEMENT, RaftPlacement } from './placement.ts';
@@ -34,7 +33,7 @@ import { WriteStages } from './write-stages.ts';
 
 export interface RaftActorOptions {
 	readonly config: RaftConfig;
-	readonly identity: MemberNames;
+	readonly identity: MemberOrigin;
 	/** Defaults to the default priority, without automatic placement. */
 	readonly placement?: PlacementSettings;
 	/** The initial membership command, used if the log and the store are empty. Null if this member does not bootstrap a cluster. */

@@ -9,6 +9,7 @@ import type { Index, Term } from '../../base/brand.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import type { EntryId } from '../../raft/state.ts';
 import { decodeIdentity, IDENTITY_FILE, type MemberIdentity } from '../../storage/data-dir/member-identity.ts';
+import { readAbstention } from '../../storage/fs/abstention-marker.ts';
 import { isMissing, unlessMissing } from '../../storage/fs/durable-files.ts';
 import { checkpointOf } from '../../storage/store/read-only-store.ts';
 import { segmentsIn, walDirectoryOf } from '../../storage/wal/files/location.ts';
@@ -29,6 +30,8 @@ export interface Survivor {
 	readonly term: Term;
 	/** True if a snapshot has replaced the store, but the log has not yet been reset to the snapshot's index. */
 	readonly mustReset: boolean;
+	/** True if the member started empty and has not caught up (src/raft/abstention.ts). It may lack entries that it once acknowledged. */
+	readonly isAbstaining: boolean;
 	/** The latest modification time of the WAL segments. */
 	readonly writtenAt: Date | null;
 }
@@ -54,7 +57,19 @@ export function surveyDirectory(directory: string, findWal: (directory: string) 
 		const mustReset = found.kind === 'reset';
 		const last = mustReset ? found.to : { index: contents.last, term: lastTermOf(contents) };
 		const commit = mustReset ? found.to.index : found.log.hardState.commit;
-		return { directory, walDirectory, identity, applied, last, commit, term: hardState.term, mustReset, writtenAt: lastWriteIn(walDirectory) };
+		const isAbstaining = readAbstention(directory);
+		return {
+			directory,
+			walDirectory,
+			identity,
+			applied,
+			last,
+			commit,
+			term: hardState.term,
+			mustReset,
+			isAbstaining,
+			writtenAt: lastWriteIn(walDirectory),
+		};
 	} finally {
 		opened.close();
 	}

@@ -26,7 +26,7 @@ export type Verdict =
 	| 'partial';
 
 export function judge(survivors: readonly Survivor[], { voterSets }: Replayed): Verdict {
-	const here = new Set<number>(survivors.map(({ identity }) => identity.slot));
+	const here = new Set<number>(survivors.filter(({ isAbstaining }) => !isAbstaining).map(({ identity }) => identity.slot));
 	const counts = voterSets.map((slots) => ({
 		here: slots.filter((slot) => here.has(slot)).length,
 		majority: Math.floor(slots.length / 2) + 1,

@@ -105,7 +105,7 @@ export function isConfirmedAsNew(memberId: string, responses: readonly PeerRespo
 }
 
 export function dataLostError({ id, name }: MemberNames): FatalError {
-	const remedy = `if the data is lost, empty the directory, and run 'quorate member replace ${name}' on the host of another member`;
+	const remedy = `if the data is lost, move the directory aside, and run 'quorate member replace ${name}' on the host of another member`;
 	return new FatalError('member_known', `member ${id} has already been bootstrapped, but its data is not in this data directory: ${remedy}`);
 }
 

@@ -211,4 +211,26 @@ test('cluster: lost disks: the first member of a cluster that has grown does not
 		await boot(first);
 		await assertNothingLost({ holder: cluster.members[1], emptied: [first], stale: [] });
 		assert.equal((await startExpectingFailure(first)).code, EXIT_CODES.member_known);
+		assert.match(first.tail(), /start this one once with --force-new-cluster/);
+		await killAll(cluster.awake);
+		first.launch(['--force-new-cluster']);
+		await eventually(() => first.client.put('kept', 'yes'), { what: 'a put after --force-new-cluster' });
 	}));
+
+test('cluster: lost disks: founders that start together do not serve an empty store beside their backups', () => {
+	const flags = { 'backup-target': makeTempDirectory('backups'), 'backup-restore-test': '0' };
+	const work = async (cluster) => {
+		const [first] = cluster.members;
+		await cluster.startAll();
+		await first.client.put('key', 'saved');
+		assert.equal((await quorateCtl(first.clientUrl, ['backup', 'now'])).code, 0);
+		await killAll(cluster.members);
+		for (const { dataDir } of cluster.members) {
+			rmSync(dataDir, { recursive: true });
+		}
+		for (const { code } of await Promise.all(cluster.members.map(startExpectingFailure))) {
+			assert.equal(code, EXIT_CODES.member_known);
+		}
+	};
+	return withFounders(3, work, { flagsOf: () => flags });
+});

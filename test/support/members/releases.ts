@@ -56,7 +56,7 @@ export async function releaseFolder(release: keyof typeof BUILD_STEPS): Promise<
 async function build(commit: keyof typeof BUILD_STEPS, folder: string): Promise<void> {
 	const work = mkdtempSync(`${folder}-`);
 	symlinkSync(PACKAGES, join(work, 'node_modules'));
-	const script = `set -e -o pipefail; PATH="$PWD/node_modules/.bin:$PATH"; git -C "$0" archive ${commit} | tar x --exclude=test --exclude=bench; ${BUILD_STEPS[commit]}`;
+	const script = `set -e -o pipefail; PATH="$PWD/node_modules/.bin:$PATH"; git -C "$0" archive ${commit} | tar x --anchored --exclude=test --exclude=bench; ${BUILD_STEPS[commit]}`;
 	try {
 		const { code, stdout, stderr } = await run('bash', ['-c', script, ROOT], { cwd: work, withinMs: BUILD_MS });
 		assert.equal(code, 0, `failed to build commit ${commit}, which needs the full git history and not a shallow clone:\n${stdout}${stderr}`);

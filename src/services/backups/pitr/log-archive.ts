@@ -14,7 +14,7 @@ import { readForcedIndex } from '../../../storage/fs/clone-marker.ts';
 import type { LogBatch } from '../../../storage/wal/log-store.ts';
 import { chainName, FOLDER, type Milliseconds, parseName, startOfChain } from '../archive-names.ts';
 import { CLOCK_TOLERANCE_MILLISECONDS, type Clocks, isInFuture } from '../clock.ts';
-import type { Restore } from '../restores/lineage.ts';
+import type { RecordedRestore } from '../restores/records.ts';
 import type { BackupTarget } from '../target.ts';
 import { TargetError } from '../targets/error.ts';
 import { ArchiverMonitor } from './archiver-monitor.ts';
@@ -45,7 +45,7 @@ export interface LogArchiveOptions {
 export interface LogArchivePorts extends Clocks {
 	readonly target: BackupTarget;
 	readonly logger: Logger;
-	readonly restores: () => Promise<readonly Restore[]>;
+	readonly restores: () => Promise<readonly RecordedRestore[]>;
 	/** The reason why this member must not write to the archive, or null (restores/history.ts). */
 	readonly refusal: () => Promise<TargetError | null>;
 	/** Returns 32 random bits. */
@@ -235,11 +235,16 @@ export class LogArchive {
 		return this.#vote === slot ? others.length : others.filter((member) => member.slot < slot).length;
 	}
 
+	async #hasUnrecordedImport(): Promise<boolean> {
+		const { importedAt = 0 } = this.#options;
+		return importedAt !== 0 && !(await this.#ports.restores()).some(({ imports }) => imports.includes(importedAt));
+	}
+
 	/** Continues the existing chain or starts a new one. Does neither while waiting for this member's log to catch up with the archive. */
 	async #begin(record: ArchiverRecord | null): Promise<void> {
 		const refusal = await this.#ports.refusal();
 		// An imported cluster does not wait until its leader has recorded the restore, because its first writes would be missing.
-		if (refusal !== null && (refusal.kind !== 'history' || (this.#options.importedAt ?? 0) === 0)) {
+		if (refusal !== null && (refusal.kind !== 'history' || !(await this.#hasUnrecordedImport()))) {
 			throw refusal;
 		}
 		const found = record === null || record.chain === null ? 'no log archive exists yet' : this.#continue(record, record.chain);

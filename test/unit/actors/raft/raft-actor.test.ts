@@ -58,7 +58,7 @@ function membershipOf(slots: readonly number[], index: number): Membership {
 	return { index: index as Index, voters: slots as readonly Slot[], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 }
 
-const IDENTITY = { id: '1', name: 'm1' };
+const IDENTITY = { id: '1', name: 'm1', startedEmpty: true };
 const NOT_ABSTAINING = { isSet: () => false, set: () => {} };
 
 /** The actor and the messages that it has posted. The test stands in for all other actors. */

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Index } from '../../../../src/base/brand.ts';
-import { completesEmptyQuorum } from '../../../../src/cli/lost-data.ts';
+import { hasPeerWithData } from '../../../../src/cli/lost-data.ts';
 import { chainName, nameOf } from '../../../../src/services/backups/archive-names.ts';
 import { chainsOf, chainsWithRevision } from '../../../../src/services/backups/pitr/catalog.ts';
 import { historyOf, isAbandoned, lineageOf, type Restore } from '../../../../src/services/backups/restores/lineage.ts';
@@ -222,12 +222,12 @@ test('backups: history: a second import of the same revision needs no confirmati
 	assert.deepEqual(await target.listed(), [-8]);
 });
 
-test('backups: history: an empty founder checks the target only if it completes a quorum without data', () => {
+test('backups: history: an empty founder is late if a peer of its cluster has run or was restored', () => {
 	const peer = (name: string, more = {}) => ({ clusterId: 'a1', members: [{ id: '1', name, peerUrls: [] }], ...more });
-	const cases = [[], [peer('m1')], [peer('', { restoredState: 'a snapshot' })], [peer('')]];
+	const cases = [[], [peer('m1')], [peer('', { restoredState: 'a snapshot' })], [peer('')], [peer('m1', { clusterId: 'b2' })]];
 	assert.deepEqual(
-		[completesEmptyQuorum(1, 'a1', []), ...cases.map((reports) => completesEmptyQuorum(3, 'a1', reports))],
-		[true, false, false, false, true],
+		cases.map((reports) => hasPeerWithData('a1', reports)),
+		[false, true, true, false, false],
 	);
 });
 
