@@ -142,7 +142,7 @@ export const CODES = {
 	v2_root_required: own(
 		152,
 		GRPC.permissionDenied,
-		'etcdserver: only v2 authentication is enabled, so log in as a v2 user with the root role (--user)',
+		'etcdserver: only v2 authentication is enabled, so log in as a v2 user with the root role (--user); to open the v3 keys to everyone, start each member with --v2-anonymous-access',
 		REFUSED,
 	),
 	/** The errors for exceeding a tenant's limits are defined in server/tenants. */

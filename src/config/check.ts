@@ -36,8 +36,9 @@ export function checkSettings(settings: readonly Setting[]): Result<CheckedConfi
 		return read;
 	}
 	const given = new Map(settings.map((setting) => [setting.name, setting]));
+	const isV2AccessGiven = given.has('v2-anonymous-access');
 	// The programs of those who set --enable-v2 for etcd rely on etcd's rules.
-	const keepsEtcdRules = given.has('enable-v2') && read.value['enable-v2'] && !given.has('v2-anonymous-access');
+	const keepsEtcdRules = given.has('enable-v2') && read.value['enable-v2'] && !isV2AccessGiven;
 	const values = keepsEtcdRules ? { ...read.value, 'v2-anonymous-access': true } : read.value;
 	const initialCluster =
 		values['initial-cluster'].length > 0 ? values['initial-cluster'] : [{ name: values.name, urls: values['initial-advertise-peer-urls'] }];
@@ -47,7 +48,7 @@ export function checkSettings(settings: readonly Setting[]): Result<CheckedConfi
 		const setting = given.get(option);
 		return badConfig(`${setting?.label ?? `--${option}`}: ${quoteShort(setting?.text ?? shownDefault(option))} ${rule}`);
 	}
-	return good({ config: assemble(values, initialCluster), warnings: warningsOf(values, given) });
+	return good({ config: assemble(values, initialCluster, isV2AccessGiven), warnings: warningsOf(values, given) });
 }
 
 function warningsOf(values: Values, given: ReadonlyMap<OptionName, Setting>): string[] {
@@ -174,7 +175,7 @@ function isDirectoryGiven(given: ReadonlyMap<OptionName, Setting>): boolean {
 	return (given.get('data-dir')?.text ?? '') !== '';
 }
 
-function assemble(values: Values, initialCluster: readonly ClusterMember[]): Config {
+function assemble(values: Values, initialCluster: readonly ClusterMember[], isV2AccessGiven: boolean): Config {
 	const discovery = discoveryOf(values);
 	const hasToken = discovery.kind === 'v2' || discovery.kind === 'v3';
 	const fields = fieldsOf({
@@ -195,6 +196,7 @@ function assemble(values: Values, initialCluster: readonly ClusterMember[]): Con
 		peerTls: tlsSettingsOf(values, 'peer'),
 		access: accessOf(values),
 		auth: authSettingsOf(values),
+		isV2AccessGiven,
 		logging: loggingOf(values),
 		tracing: tracingOf(values),
 		backups: backupsOf(values),

@@ -19,7 +19,8 @@ export function clusterWideOptions(config: Config): Readonly<Record<string, stri
 		'max-txn-ops': String(config.maxTxnOps),
 		'strict-reconfig-check': String(config.strictReconfigCheck),
 		'max-learners': String(config.maxLearners),
-		'v2-anonymous-access': String(auth.v2AnonymousAccess),
+		// An inherited default would override the new member's own --enable-v2.
+		...(config.isV2AccessGiven ? { 'v2-anonymous-access': String(auth.v2AnonymousAccess) } : {}),
 		'client-cert-auth': String(clientTls.requiresCertificate),
 		'peer-client-cert-auth': String(peerTls.requiresCertificate),
 		'renew-certificates': String(config.renewCertificates),

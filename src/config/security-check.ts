@@ -134,7 +134,9 @@ function certificateRule(values: Values, use: Use): BrokenRule | null {
 /** Requires a CA file for options that verify certificates. etcd falls back to the system's CAs, from which anyone can get a certificate. */
 function authorityRule(values: Values, use: Use): BrokenRule | null {
 	const { auth, ca, crl, hosts, names } = NAMES[use];
-	if (values[ca] !== '') {
+	const usesTls = LISTEN[use].some((option) => values[option].some(isSecureUrl));
+	// Without TLS, listenerWarnings reports that the option is ignored.
+	if (values[ca] !== '' || (values[auth] && !usesTls)) {
 		return null;
 	}
 	const needing = ([auth, crl, hosts, names] as const).find((option) => values[option] !== '' && values[option] !== false);

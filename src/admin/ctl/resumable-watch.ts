@@ -1,6 +1,6 @@
 /** A watch that resumes at its last revision after a lost connection. It fails if the cluster was restored from a backup in the meantime. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { DroppedError, GRPC, isFromLearner, isStaleLogin, RpcError } from '../../clients/library/rpc-error.ts';
+import { DroppedError, GRPC, isFromLearner, RpcError } from '../../clients/library/rpc-error.ts';
 import { WatchPosition } from '../../clients/library/watch-position.ts';
 import { mvccpb, etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../protocol/etcdpb/long-id.ts';
@@ -125,14 +125,11 @@ export class ResumableWatch {
 		}
 	}
 
-	/** If the server canceled the watch because of a stale auth token, drops the token and returns true. The next stream logs in again. */
+	/** If the server canceled the watch because of a stale or missing auth token, returns true. The next stream has a new token. */
 	async #maybeReauthenticate({ message: { canceled, cancel_reason } }: WatchResponse): Promise<boolean> {
-		this.#staleLogins = canceled && isStaleLogin(cancel_reason) ? this.#staleLogins + 1 : 0;
-		if (this.#staleLogins === 0 || this.#staleLogins > STALE_LOGINS_MAX) {
-			return false;
-		}
-		(await this.#session.channel()).forgetToken();
-		return true;
+		const isRenewed = canceled && (await (await this.#session.channel()).renewLogin(cancel_reason));
+		this.#staleLogins = isRenewed ? this.#staleLogins + 1 : 0;
+		return this.#staleLogins > 0 && this.#staleLogins <= STALE_LOGINS_MAX;
 	}
 
 	/** A learner rejects watches. Retry if there are other endpoints, because one of them may be a voter that is temporarily down. */

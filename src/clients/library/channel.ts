@@ -6,7 +6,7 @@ import type { ConnectionOptions } from 'node:tls';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { type Call, type CallOptions, Connection } from './connection.ts';
 import { ReplayedCall } from './replayed-call.ts';
-import { GRPC, isForAnotherMember, isOldAuthRevision, RpcError } from './rpc-error.ts';
+import { GRPC, isForAnotherMember, isMissingLogin, isOldAuthRevision, isStaleLogin, RpcError } from './rpc-error.ts';
 
 const { AuthenticateRequest, AuthenticateResponse } = etcdserverpb;
 
@@ -24,12 +24,8 @@ export interface ChannelOptions {
 const CONNECT_MILLISECONDS = 2_000;
 const AUTHENTICATE = '/etcdserverpb.Auth/Authenticate';
 const LOGIN_MILLISECONDS = 10_000;
-/** Errors for an expired or missing token. The server has not executed the request. */
-const TOKEN_ERRORS: ReadonlySet<string> = new Set([
-	'etcdserver: invalid auth token',
-	'etcdserver: revision of auth store is old',
-	'etcdserver: user name is empty',
-]);
+/** Errors for an expired token. The server has not executed the request. */
+const TOKEN_ERRORS: ReadonlySet<string> = new Set(['etcdserver: invalid auth token', 'etcdserver: revision of auth store is old']);
 /** A timed-out call causes a failover to the next endpoint only if its timeout was at least this long. */
 const SILENT_MILLISECONDS = 500;
 /** Limits immediate retries after "revision of auth store is old". Callers may retry further, with backoff. */
@@ -81,9 +77,17 @@ export class Channel {
 		return new ReplayedCall(await open(), (error) => (mayRetry(error, attempts) ? open() : Promise.reject(error)));
 	}
 
-	/** Makes the next call authenticate again. Used when a stream message, rather than a gRPC status, reports an invalid token. */
-	forgetToken(): void {
+	/**
+	 * Handles a watch that the server canceled in a message, rather than with a gRPC status. If the reason is a stale or missing token, drops the token.
+	 * Returns true if a new watch may then succeed.
+	 */
+	async renewLogin(cancelReason: string | null | undefined): Promise<boolean> {
+		const isStale = isStaleLogin(cancelReason);
+		if (!isStale && !isMissingLogin(cancelReason)) {
+			return false;
+		}
 		this.#token = null;
+		return isStale || (await this.#withToken({})).metadata !== undefined;
 	}
 
 	/** Closes all connections. Calls in flight fail with an unknown outcome. */
@@ -224,7 +228,7 @@ function mayRetry(error: unknown, attempts: Attempts): boolean {
 }
 
 function needsNewToken(error: unknown): boolean {
-	return error instanceof RpcError && TOKEN_ERRORS.has(error.message);
+	return error instanceof RpcError && (TOKEN_ERRORS.has(error.message) || isMissingLogin(error.message));
 }
 
 function toUrl(endpoint: string, secure: boolean): string {

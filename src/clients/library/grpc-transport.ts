@@ -1,7 +1,7 @@
 /** The gRPC transport, used in Node. */
 import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { Channel, type ChannelOptions } from './channel.ts';
-import { GRPC, isStaleLogin, RpcError } from './rpc-error.ts';
+import { GRPC, RpcError } from './rpc-error.ts';
 import type { Transport, TransportOptions } from './transport.ts';
 import type { Method, Methods, WatchCreateRequest, WatchResponse } from './wire.ts';
 
@@ -41,8 +41,7 @@ export class GrpcTransport implements Transport {
 		call.write(pb.WatchRequest.encode({ create_request: request } as never).finish());
 		for await (const message of call.messages) {
 			const response = pb.WatchResponse.decode(message) as WatchResponse;
-			if (response.canceled && isStaleLogin(response.cancel_reason)) {
-				this.#channel.forgetToken();
+			if (response.canceled && (await this.#channel.renewLogin(response.cancel_reason))) {
 				throw new RpcError(GRPC.unauthenticated, response.cancel_reason ?? '');
 			}
 			yield response;

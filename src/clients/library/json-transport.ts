@@ -3,7 +3,7 @@
  * each endpoint is probed with GET /version before the first request and after every failure.
  */
 import { type ClientOptions, rotateRandomly } from './options.ts';
-import { GRPC, isFromLearner, outcomeOfHttpStatus, RpcError } from './rpc-error.ts';
+import { GRPC, isFromLearner, isMissingLogin, isStaleLogin, outcomeOfHttpStatus, RpcError } from './rpc-error.ts';
 import { SocketMessages } from './socket-messages.ts';
 import type { Transport, TransportOptions } from './transport.ts';
 import { jsonOf, type Method, type Methods, type WatchCreateRequest, type WatchResponse } from './wire.ts';
@@ -24,7 +24,6 @@ const SILENT_MILLISECONDS = 3_000;
 /** How often a watch checks that its member can still reach the quorum. A WebSocket does not detect a dead peer. */
 const CHECK_MILLISECONDS = 6_000;
 const LOGIN_MILLISECONDS = 10_000;
-const TOKEN_ERRORS = /invalid auth token|revision of auth store is old|user name is empty/;
 
 interface ErrorBody {
 	readonly code?: number;
@@ -81,9 +80,9 @@ export class JsonTransport implements Transport {
 				if (result === undefined) {
 					throw this.#skipIfLearner(failureOf(error ?? {}, 0), endpoint);
 				}
-				if (result.canceled && TOKEN_ERRORS.test(result.cancel_reason ?? '')) {
-					this.#token = null;
-					throw new RpcError(GRPC.unauthenticated, result.cancel_reason ?? '');
+				const reason = result.canceled ? (result.cancel_reason ?? '') : '';
+				if (this.#dropsToken(reason) && (isStaleLogin(reason) || (await this.#logIn()) !== '')) {
+					throw new RpcError(GRPC.unauthenticated, reason);
 				}
 				yield result;
 			}
@@ -219,7 +218,12 @@ export class JsonTransport implements Transport {
 	}
 
 	#isOldToken(error: unknown): boolean {
-		const isOld = this.#user !== undefined && error instanceof RpcError && TOKEN_ERRORS.test(error.message);
+		return this.#user !== undefined && error instanceof RpcError && this.#dropsToken(error.message);
+	}
+
+	/** Drops the token and returns true if the server has found it stale or missing. */
+	#dropsToken(reason: string): boolean {
+		const isOld = isStaleLogin(reason) || isMissingLogin(reason);
 		if (isOld) {
 			this.#token = null;
 		}

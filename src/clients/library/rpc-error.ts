@@ -112,6 +112,11 @@ export function isOldAuthRevision(error: unknown): boolean {
 	return error instanceof RpcError && error.message === OLD_AUTH_REVISION;
 }
 
+/** Returns true if the server refused a request without a token. Authentication may have been enabled since the client last tried to log in. */
+export function isMissingLogin(reason: string | null | undefined): boolean {
+	return [CODES.user_empty, CODES.v2_root_required].some(({ text }) => reason?.includes(text));
+}
+
 /** Returns true if the server canceled a watch because its auth token is stale. The watch may succeed after a new login. */
 export function isStaleLogin(cancelReason: string | null | undefined): boolean {
 	return /invalid auth token|revision of auth store is old/.test(cancelReason ?? '');

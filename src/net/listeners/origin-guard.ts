@@ -1,7 +1,7 @@
 /** Middleware for all HTTP/1.1 routes: enforces origin-rules.ts, adds etcd's CORS headers, and responds to OPTIONS. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { secureSocketOf } from '../tls/secure-socket.ts';
-import { type ConnectionKind, isByAddress, mayBeBrowser, type OriginHeaders, type OriginRefusal, type OriginRules } from './origin-rules.ts';
+import { type ConnectionKind, mayBeBrowser, type OriginHeaders, type OriginRefusal, type OriginRules } from './origin-rules.ts';
 
 type Handle = (request: IncomingMessage, response: ServerResponse) => void;
 
@@ -14,7 +14,6 @@ export interface HttpService {
 const ABSOLUTE = /^https?:\/\/([^/?#]*)/i;
 const METHODS = 'POST, GET, OPTIONS, PUT, DELETE';
 const HEADERS = 'accept, content-type, authorization';
-const HEALTH = /^\/(?:health|livez|readyz)(?:[/?]|$)/;
 
 /** Called for each rejected request. Returns true if the connection must be closed after the response. */
 export type OnRefused = (request: IncomingMessage, reason: string) => boolean;
@@ -68,11 +67,7 @@ function sendRefusal(response: ServerResponse, { status, text }: OriginRefusal, 
 	response.writeHead(status, closesConnection ? { ...headers, Connection: 'close' } : headers).end(body);
 }
 
-/** Health probes that address the member by IP skip the Host check, because load balancers and kubelets send such probes. */
 function hostRefusalOf(request: IncomingMessage, host: string | null, rules: OriginRules): OriginRefusal | null {
-	if (HEALTH.test(request.url ?? '') && isByAddress(host)) {
-		return null;
-	}
 	const isBrowser = mayBeBrowser((name) => headerOf(request, name), request.rawHeaders);
 	return rules.hostRefusal(host, connectionKindOf(request.socket), isBrowser);
 }

@@ -30,6 +30,8 @@ export interface OriginRefusal {
 
 const SAFE: readonly string[] = ['GET', 'HEAD'];
 const HOST_PARTS = /^(?:\[([^\]]*)\]|([^:[\]]*))(?::\d*)?$/;
+/** Once the list is set, it applies to all HTTP/1.1 clients. */
+export const HOST_ADVICE = 'list it in --host-whitelist, with every other unadvertised name that clients use';
 const SHOWN_CHARACTERS_MAX = 100;
 
 export class OriginRules {
@@ -48,17 +50,17 @@ export class OriginRules {
 	}
 
 	/**
-	 * Checks the Host header of an HTTP/1.1 request, and returns null if it is allowed. With --host-whitelist, unlisted hosts get 421, as in etcd.
-	 * Without that flag, an unknown host name is rejected only for browsers (`mayBeBrowser`), and only if `isRebindingRisk`.
+	 * Checks the Host header of an HTTP/1.1 request, and returns null if it is allowed. A host that is no rebinding risk is always allowed. With
+	 * --host-whitelist, any other gets 421, as in etcd. Without that flag, it is rejected only for browsers (`mayBeBrowser`).
 	 */
 	hostRefusal(header: string | null, connection: ConnectionKind, isBrowser = true): OriginRefusal | null {
-		if (!connection.isPlaintext || this.#hosts.has(ANY)) {
+		if (!this.isRebindingRisk(header, connection)) {
 			return null;
 		}
 		if (this.#hosts.size > 0) {
-			return this.#hosts.has(hostOf(header ?? '') ?? '') ? null : { status: 421, text: unknownHost(header) };
+			return { status: 421, text: unknownHost(header) };
 		}
-		return isBrowser && this.isRebindingRisk(header, connection) ? { status: 403, text: unknownHost(header) } : null;
+		return isBrowser ? { status: 403, text: unknownHost(header) } : null;
 	}
 
 	/**
@@ -115,18 +117,13 @@ function accessOfPort(access: AccessSettings, kind: PortKind): AccessSettings {
 
 function unknownHost(header: string | null): string {
 	const host = JSON.stringify((header ?? '').slice(0, SHOWN_CHARACTERS_MAX));
-	return `host name ${host} is not allowed for this member: add it to --host-whitelist`;
+	return `host name ${host} is not allowed for this member: ${HOST_ADVICE}`;
 }
 
 /** Returns the host without port and brackets, or null if the header is malformed. */
 function hostOf(header: string): string | null {
 	const parts = HOST_PARTS.exec(header);
 	return parts === null ? null : (parts[1] ?? parts[2] ?? '').toLowerCase().replace(/\.$/, '');
-}
-
-/** True if the Host header is absent or is an IP address, which means that no DNS lookup was involved. */
-export function isByAddress(header: string | null): boolean {
-	return header === null || isIP(hostOf(header) ?? '') !== 0;
 }
 
 /** Browsers never resolve these names through DNS (RFC 6761, 6.3). */
@@ -141,13 +138,15 @@ function isSameHost(origin: string, host: string | null): boolean {
 
 /** Headers that reveal a browser. etcd clients, curl, Node's fetch and forwarding proxies send none of them. */
 const BROWSER_HEADERS: readonly string[] = ['origin', 'referer', 'cookie', 'sec-fetch-site', 'upgrade-insecure-requests'];
+/** PowerShell also calls itself Mozilla. A page that copies its user agent is still revealed by Accept-Language. */
+const BROWSER_AGENT = /^Mozilla\/(?!.*PowerShell\/)/;
 
 /**
  * True if a browser may have sent the request. `headerOf` takes a lowercase name and returns null if that header is absent. `rawHeaders` holds the
  * names and values of an HTTP/1.1 request as they were sent.
  */
 export function mayBeBrowser(headerOf: (name: string) => string | null, rawHeaders: readonly string[] = []): boolean {
-	if (BROWSER_HEADERS.some((name) => headerOf(name) !== null) || (headerOf('user-agent') ?? '').startsWith('Mozilla/')) {
+	if (BROWSER_HEADERS.some((name) => headerOf(name) !== null) || BROWSER_AGENT.test(headerOf('user-agent') ?? '')) {
 		return true;
 	}
 	// After DNS rebinding, the page is same-origin, so a plaintext request may lack all of those headers. It still has Accept-Language, which a page

@@ -10,7 +10,7 @@
 import type { FeedParts, WatchHistory } from '../../actors/watch/feed.ts';
 import { assert } from '../../base/assert.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { isStaleLogin } from '../../clients/library/rpc-error.ts';
+import { isMissingLogin, isStaleLogin } from '../../clients/library/rpc-error.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint } from '../../protocol/etcdpb/long-id.ts';
 import type { HeaderIds } from '../../protocol/etcdpb/response-header.ts';
@@ -41,7 +41,6 @@ const BUFFERED_EVENTS_MAX = 65_536;
 const ASSIGNED_PER_ITERATION = 1_000;
 /** A source is closed once this many consecutive `upkeep` calls find that none of its watchers needs its entire key range. */
 const IDLE_ROUNDS = 2;
-const ACCESS_REFUSALS = [CODES.permission_denied, CODES.user_empty, CODES.v2_root_required];
 
 export class ProxyHistory implements WatchHistory {
 	readonly #parts: FeedParts;
@@ -226,14 +225,16 @@ export class ProxyHistory implements WatchHistory {
 		this.#ports.links.restart();
 	}
 
-	/** Closes sources whose creation the cluster has rejected. If the reason is their token, the clients must reconnect, so that they can log in again. */
+	/** Closes sources that the cluster has rejected or canceled. If the reason is their token, the clients must reconnect, so that they can log in again. */
 	onPermissionLost(sources: readonly Source[], reason: string): void {
-		const isTokenRejected = isStaleLogin(reason) || ACCESS_REFUSALS.some(({ text }) => reason.includes(text));
+		const isTokenRejected = isStaleLogin(reason) || isMissingLogin(reason);
+		// After a denial, the watchers of fewer keys may still be permitted. They move to sources of their own, which the cluster checks.
+		const isDenied = reason.includes(CODES.permission_denied.text);
 		for (const source of sources) {
 			for (const watcher of source.watchers()) {
 				if (isTokenRejected) {
 					this.#ports.refuse(watcher);
-				} else {
+				} else if (!isDenied || source.isAsWideAs(watcher)) {
 					this.#cancel(watcher, reason);
 				}
 			}
@@ -349,14 +350,6 @@ export class ProxyHistory implements WatchHistory {
 	}
 
 	#canceled(source: Source, { compactRevision, reason }: UpstreamResponse): void {
-		if (reason.includes(CODES.permission_denied.text)) {
-			// The watchers of fewer keys may still be permitted. They move to sources of their own, which the cluster checks.
-			for (const watcher of source.watchers().filter((each) => source.isAsWideAs(each))) {
-				this.#cancel(watcher, reason);
-			}
-			this.#dissolve(source);
-			return;
-		}
 		if (compactRevision === 0) {
 			this.onPermissionLost([source], reason);
 			return;

@@ -29,7 +29,7 @@ export interface Keyspace {
 export interface LinkEvents {
 	/** `source` is null for a progress response, which applies to the whole stream. */
 	response(link: WatchLink, source: Source | null, response: UpstreamResponse): void;
-	/** The cluster rejected a create request. The response has no watch ID, so `sources` lists all sources that await confirmation. */
+	/** The cluster rejected the creation of these sources. */
 	refused(sources: readonly Source[], reason: string): void;
 	/** The stream has ended and will be reopened. */
 	broken(error: unknown): void;
@@ -61,6 +61,8 @@ export class WatchLink {
 	readonly #events: LinkEvents;
 	/** Sources whose creation on this stream has not been confirmed yet. */
 	readonly #creating = new Set<Source>();
+	/** The source of each create request without a response, oldest first, even if it was closed since. A refusal has no watch ID, but comes in order. */
+	#unanswered: Source[] = [];
 	/** Sources that have received at least one response from the cluster. */
 	readonly #known = new WeakSet<Source>();
 	/** The sources that have met a revision too large for one response. They request fragments, which are collected here until the last one. */
@@ -161,6 +163,7 @@ export class WatchLink {
 		this.#fragments.get(source)?.splice(0);
 		if (this.#call !== null) {
 			this.#creating.add(source);
+			this.#unanswered.push(source);
 			this.#call.write(WatchRequest.encode({ create_request } as never).finish());
 		}
 	}
@@ -178,6 +181,7 @@ export class WatchLink {
 				}
 				this.#call = call;
 				this.#creating.clear();
+				this.#unanswered = [];
 				for (const source of [...this.sources.values()]) {
 					// Do not rewind a source that has had no response yet. It has no past events to compare, and rewinding could reach a compacted revision.
 					if (this.#known.has(source)) {
@@ -230,11 +234,12 @@ export class WatchLink {
 		if (response === null) {
 			throw new Error('malformed watch response from the cluster');
 		}
+		const answered = response.created ? this.#unanswered.shift() : undefined;
 		if (response.watchId === null) {
-			if (response.canceled) {
-				this.#events.refused([...this.#creating], response.reason);
-			} else {
+			if (!response.canceled) {
 				this.#events.response(this, null, response);
+			} else if (answered !== undefined && this.sources.has(answered.id)) {
+				this.#events.refused([answered], response.reason);
 			}
 			return;
 		}

@@ -49,11 +49,14 @@ export interface AuditedRequest {
 	readonly from: string;
 }
 
+export function auditedUser(found: Identity | number): string {
+	return typeof found === 'number' ? '' : (found.v2Login?.name ?? found.user);
+}
+
 /** `text` is the error text, or empty on success. */
 export function auditRequest(audit: Audit, { path, request, found, from }: AuditedRequest, text: string): void {
-	const user = typeof found === 'number' ? '' : found.user;
 	audit.record({
-		user,
+		user: auditedUser(found),
 		...claimedName(path, request),
 		from,
 		what: path,

@@ -9,6 +9,7 @@ import type { Identity } from '../../state/auth/identity.ts';
 import { addressOf } from '../http/connection-caller.ts';
 import { type HttpRoute, pathOf, sendText } from '../http/router.ts';
 import type { Access } from './access.ts';
+import { auditedUser } from './audit.ts';
 import { truncated } from './audit-keys.ts';
 import { authorize } from './callers.ts';
 import { type HttpUsers, identifyRequest, readBasic } from './http-users.ts';
@@ -101,7 +102,7 @@ interface AuditedHttpRequest {
 }
 
 function auditHttpRequest({ audit }: Access, { request, from, found }: AuditedHttpRequest, code: number): void {
-	const user = typeof found === 'number' ? '' : found.user;
+	const user = auditedUser(found);
 	const claimed = readBasic(request.headers.authorization ?? '')?.name;
 	const refusal = code === CODES.ok.code ? '' : (codeRow(code) ?? CODES.permission_denied).text;
 	// Omit the query string, which may contain anything.

@@ -24,9 +24,12 @@ export interface V2RootPorts {
 
 /** A prefix for user names, so that a v2 user and a v3 user with the same name have separate login rate limits. */
 export const V2_NAMESPACE = 'v2:';
-/** Like every v2 request, a token carries the password. Any member can therefore verify it, and it ends with a password change. */
-const TOKEN_PREFIX = 'v2:';
-const TOKEN = /^(?:Bearer )?v2:/;
+/**
+ * Like every v2 request, a token carries the password. Any member can therefore verify it, and it ends with a password change. Browsers send it as a
+ * WebSocket subprotocol, which may not contain `:`, `/` or `=`.
+ */
+const TOKEN_PREFIX = 'v2.';
+const TOKEN = /^(?:Bearer )?v2\.(.*)$/;
 
 export class V2Root {
 	readonly #isV3Open: boolean;
@@ -73,11 +76,11 @@ export function v2IdentityOfCertificate(name: string): Identity {
 }
 
 export function v2TokenOf({ name, password }: { readonly name: string; readonly password: string }): string {
-	return TOKEN_PREFIX + Buffer.from(`${name}:${password}`, 'utf8').toString('base64');
+	return TOKEN_PREFIX + Buffer.from(`${name}:${password}`, 'utf8').toString('base64url');
 }
 
 export function v2CredentialsIn(authorization: string): BasicCredentials | null {
-	return parseBasic(authorization.replace(TOKEN, 'Basic '));
+	return parseBasic(authorization.replace(TOKEN, (_, encoded: string) => `Basic ${Buffer.from(encoded, 'base64url').toString('base64')}`));
 }
 
 /** Returns null unless the user exists and has the root role. */

@@ -25,9 +25,7 @@ type Features = Pick<FrontEndPorts, 'changes' | 'diskGates' | 'migration' | 'rou
 export async function prepareClientPort(context: ApiContext) {
 	const { config, workerId, facts, worker, workers, readers, peers, offload, scrape, logger } = context;
 	const snapshots = new WorkerSnapshotExports({ directory: heldPath(config.dataDir, 'spool'), workerId }, { store: readers, offload, logger });
-	// v2 auth cannot be turned off while the v2 API is disabled, so it must not lock out v3 clients then.
-	const auth = { ...config.auth, v2AnonymousAccess: config.auth.v2AnonymousAccess || !config.enableV2 };
-	const account = await openWorkerAccess(auth, { worker, offload, logger, workers, clock: processClock, key: facts.passwordKey });
+	const account = await openWorkerAccess(config.auth, { worker, offload, logger, workers, clock: processClock, key: facts.passwordKey });
 	const ports = { worker, workers, pools: context.pools, account, callers: new Callers(), snapshots, scrape, logger, clock: processClock };
 	const options = { ...frontEndOptions(context), tls: await TlsMaterial.openIfSecured(config.clientTls, logger), peerTls: peers.tls };
 	const listen = async (features: Features): Promise<FrontEnd> => {

@@ -120,6 +120,22 @@ for (const route of ['member', 'proxy']) {
 	});
 }
 
+test('revoked streams: proxy: of the watches within a lost range, only those without a permission of their own are canceled', async () => {
+	const token = await addUser('nested', 'nested/kept');
+	const lost = prefixPermission('nested/');
+	await change('RoleGrantPermission', { name: 'nested', perm: lost });
+	const stream = await watch('proxy', token, 'nested/');
+	for (const key of ['nested/secret', 'nested/kept']) {
+		stream.create({ key: Buffer.from(key) });
+		await stream.next();
+	}
+	await change('RoleRevokePermission', { role: 'nested', key: lost.key, range_end: lost.range_end });
+	await put('nested/secret');
+	assert.deepEqual([await next(stream), await next(stream)], [DENIED, DENIED]);
+	await put('nested/kept');
+	assert.equal(await next(stream), 'nested/kept');
+});
+
 test('revoked streams: an idle watch is canceled too', async () => {
 	const stream = await watch('member', await addUser('idle'), 'idle/');
 	await change('RoleDelete', { role: 'idle' });

@@ -2,36 +2,53 @@
 // Placement: own
 // Needs: etcdctl
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { Client as NodeClient } from '../../../src/clients/library/node.ts';
+import { GRPC } from '../../../src/clients/library/rpc-error.ts';
+import type { Watch } from '../../../src/clients/library/watch.ts';
+import { Client as WebClient } from '../../../src/clients/library/web.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { AuthClient } from '../../support/clients/auth-client.ts';
 import { etcdctl, mustEtcdctl } from '../../support/clients/etcdctl.ts';
-import { quorateCtl } from '../../support/clients/quorate-ctl.ts';
+import { ctlCommand, quorateCtl } from '../../support/clients/quorate-ctl.ts';
 import type { WatchStreamClient } from '../../support/clients/watch-stream.ts';
 import { type Member, startMember } from '../../support/members/member.ts';
+import { type Child, startProgram } from '../../support/processes/child-process.ts';
 
 const KEY = JSON.stringify({ key: btoa('k') });
 /** The routes that also stay closed with --enable-v2, because they lead to v2 keys and password hashes. */
 const V2_DATA = [['POST /v3/maintenance/snapshot', '{}'], ['POST /v3/auth/user/list', '{}'], ['GET /backups/list']];
 const KEYS = [['GET /v2/keys/'], ['GET /new'], ['POST /v3/kv/range', KEY], ['POST /v3/kv/put', KEY], ['GET /dashboard/keys'], ['GET /debug/slow']];
 const PROBES = [['GET /health'], ['GET /metrics'], ['GET /v2/members'], ['POST /v3/maintenance/status', '{}']];
+const AUDIT_LOG = join(makeTempDirectory('audit'), 'log');
 
 let member: Member;
 let likeEtcd: Member;
 let client: AuthClient;
 let early: WatchStreamClient;
+/** These clients have credentials, and watch from before auth is enabled. */
+let ctlWatch: Child;
+let libraries: readonly (NodeClient | WebClient)[];
+let watches: readonly Watch[];
 
 function start(flags: Record<string, string>): Promise<Member> {
 	return startMember({ flags: { 'bcrypt-cost': '4', 'backup-target': makeTempDirectory('backups'), ...flags } });
 }
 
 before(async () => {
-	[member, likeEtcd] = await Promise.all([start({}), start({ 'enable-v2': 'true' })]);
+	[member, likeEtcd] = await Promise.all([start({ 'audit-log': AUDIT_LOG }), start({ 'enable-v2': 'true' })]);
 	client = new AuthClient(member.clientUrl);
 	early = client.watch('');
 	early.create({ key: Buffer.from('k') });
 	await early.next();
+	await mustEtcdctl([member.clientUrl], ['put', 'resumed', 'before']);
+	const { command, args } = ctlCommand([`--endpoints=${member.clientUrl}`, '--dial-timeout=60s', '--user=root:right', 'watch', '--rev=1', 'resumed']);
+	ctlWatch = startProgram(command, args);
+	await ctlWatch.waitForOutput(/before/);
+	libraries = [NodeClient, WebClient].map((Client) => new Client({ endpoints: [member.clientUrl], user: { name: 'root', password: 'right' } }));
+	watches = await Promise.all(libraries.map((library) => library.watch('resumed')));
 	const users = ['root', 'web'].map((user) => [`PUT /v2/auth/users/${user}`, JSON.stringify({ user, password: 'right' })]);
 	for (const each of [member, likeEtcd]) {
 		assert.equal((await served(each, [...users, ['PUT /v2/auth/enable']])).length, 3);
@@ -39,6 +56,8 @@ before(async () => {
 });
 
 after(async () => {
+	ctlWatch.process.kill();
+	await Promise.all(libraries.map((library) => library.close()));
 	for (const each of [client, member.client, likeEtcd.client]) {
 		each.close();
 	}
@@ -84,6 +103,44 @@ test('only v2 auth: the refusal of a snapshot names --user, with which etcdctl a
 		const { code, stderr } = await quorateCtl(member.clientUrl, ['--user=root:right', ...command]);
 		assert.equal(code, 0, stderr);
 	}
+});
+
+test('only v2 auth: the watch of a client with credentials continues after it is enabled', async () => {
+	await mustEtcdctl([member.clientUrl], ['--user=root:right', 'put', 'resumed', 'after']);
+	await ctlWatch.waitForOutput(/after/);
+	for (const watch of watches) {
+		assert.equal((await watch[Symbol.asyncIterator]().next()).done, false);
+	}
+});
+
+test('only v2 auth: the watch of a client with a wrong password fails instead of retrying', async () => {
+	for (const Client of [NodeClient, WebClient]) {
+		const wrong = new Client({ endpoints: [member.clientUrl], user: { name: 'root', password: 'wrong' } });
+		await assert.rejects(wrong.watch('k'), { code: GRPC.failedPrecondition, message: /only v2 authentication/ });
+		await wrong.close();
+	}
+});
+
+test('only v2 auth: the audit log names the v2 root', async () => {
+	await served(member, [['POST /v3/kv/deleterange', KEY]], 'root:right');
+	await member.stop();
+	await member.start();
+	const line = readFileSync(AUDIT_LOG, 'utf8')
+		.split('\n')
+		.find((each) => each.includes('DeleteRange'));
+	assert.equal(JSON.parse(line).user, 'root');
+});
+
+test('only v2 auth: --enable-v2=false does not open the v3 keys, but the option that the refusal names does', async () => {
+	const range = [['POST /v3/kv/range', KEY]];
+	const found: unknown[] = [];
+	for (const more of [[], ['--v2-anonymous-access']]) {
+		await likeEtcd.stop();
+		likeEtcd.launch(['--enable-v2=false', ...more]);
+		await mustEtcdctl([likeEtcd.clientUrl], ['--dial-timeout=60s', '--command-timeout=60s', '--user=root:right', 'get', 'k']);
+		found.push(await served(likeEtcd, range));
+	}
+	assert.deepEqual(found, [[], range]);
 });
 
 test('only v2 auth: the v2 root can enable v3 auth', async () => {

@@ -1,6 +1,7 @@
 /** Tests the auth options, mainly the parsing of --auth-token. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { clusterWideOptions } from '../../../src/config/cluster-wide-options.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import type { AuthSettings } from '../../../src/config/settings/auth.ts';
 
@@ -25,6 +26,14 @@ test('config: auth: an explicit --enable-v2 opens v2 keys, unless --v2-anonymous
 		lines.map((flags) => settingsOf(...flags).v2AnonymousAccess),
 		[true, false, false, true],
 	);
+});
+
+test('config: auth: a member that joins inherits --v2-anonymous-access only if it was given', () => {
+	const inherited = [load(), load('--v2-anonymous-access=false')].map((outcome) => {
+		assert.equal(outcome.kind, 'serve');
+		return clusterWideOptions(outcome.config)['v2-anonymous-access'];
+	});
+	assert.deepEqual(inherited, [undefined, 'false']);
 });
 
 test('config: auth: a JWT option is parsed', () => {

@@ -71,7 +71,8 @@ test('config: check: the output lists every file option, and is itself an equiva
 	const { config } = read(checked.text);
 	const direct = loadConfig(['--name', 'm1', '--election-timeout=2000'], { ETCD_LOG_LEVEL: 'warn' }, () => ({ ok: false, problem: 'none' }));
 	assert.ok(direct.kind === 'serve');
-	assert.deepEqual(config, direct.config);
+	// The file sets every option, so members that join inherit this one.
+	assert.deepEqual(config, { ...direct.config, isV2AccessGiven: true });
 	assert.match(checked.text, /^log-level: "warn" +# ETCD_LOG_LEVEL$/m);
 	assert.match(checked.text, /^election-timeout: 2000 +# --election-timeout$/m);
 });
@@ -111,7 +112,8 @@ ETCD_STRICT_RECONFIG_CHECK="true"
 });
 
 test("config: etcd's file: the misspelled peer-transport-security keys of its older sample take effect", () => {
-	const peerTls = (map: string) => read(`peer-transport-security:\n  cert-file: c.pem\n  key-file: k.pem\n${map}`).config.peerTls;
+	const peerTls = (map: string) =>
+		read(`listen-peer-urls: https://127.0.0.1:2380\npeer-transport-security:\n  cert-file: c.pem\n  key-file: k.pem\n${map}`).config.peerTls;
 	assert.equal(peerTls('  trusted-ca-file: ca.pem\n  peer-client-cert-auth: true\n').requiresCertificate, true);
 	assert.equal(peerTls('  peer-client-cert-auth: false\n').requiresCertificate, false);
 	assert.throws(() => peerTls('  peer-client-cert-auth: true\n'), /requires --peer-trusted-ca-file/);

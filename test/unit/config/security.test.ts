@@ -100,9 +100,12 @@ test('config: security: each error names the option, the value and the rule', ()
 		],
 		[['--listen-metrics-urls', 'unixs://m'], /--listen-metrics-urls: .*--cert-file/],
 		[['--listen-peer-urls', 'https://127.0.0.1:2'], /--listen-peer-urls: .*\(--peer-cert-file, --peer-key-file\), or --peer-auto-tls/],
-		[['--auto-tls', '--client-cert-auth'], /--client-cert-auth: "true" requires --trusted-ca-file/],
-		[[...CERT, '--client-cert-auth'], /--client-cert-auth: "true" requires --trusted-ca-file/],
-		[[...PEER_CERT, '--peer-client-cert-auth'], /--peer-client-cert-auth: "true" requires --peer-trusted-ca-file/],
+		[[...HTTPS, '--auto-tls', '--client-cert-auth'], /--client-cert-auth: "true" requires --trusted-ca-file/],
+		[[...HTTPS, ...CERT, '--client-cert-auth'], /--client-cert-auth: "true" requires --trusted-ca-file/],
+		[
+			[...PEER_CERT, '--listen-peer-urls=https://127.0.0.1:2', '--peer-client-cert-auth'],
+			/--peer-client-cert-auth: "true" requires --peer-trusted-ca-file/,
+		],
 		[[...CERT, '--client-crl-file', 'crl'], /--client-crl-file: "crl" requires --trusted-ca-file/],
 		[[...PEER_CERT, '--peer-cert-allowed-cn', 'a'], /--peer-cert-allowed-cn: "a" requires --peer-trusted-ca-file/],
 		[[...PEER_CERT, '--peer-ca-file', 'ca', '--peer-cert-allowed-cn', 'a', '--peer-cert-allowed-hostname', 'b'], /mutually exclusive/],
@@ -117,6 +120,12 @@ test('config: security: each error names the option, the value and the rule', ()
 	];
 	for (const [argv, line] of broken) {
 		refused(load(argv), line);
+	}
+});
+
+test('config: security: on a port without TLS, certificate authentication needs no CA file, and causes a warning', () => {
+	for (const flag of ['--client-cert-auth', '--peer-client-cert-auth']) {
+		assert.match(served(load([flag])).warnings.join(), /client cert auth is ignored/, flag);
 	}
 });
 

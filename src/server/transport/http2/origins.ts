@@ -4,7 +4,7 @@
 
 import { GRPC } from '../../../base/error-codes.ts';
 import type { RequestHead } from '../../../net/http2/request-head.ts';
-import { type ConnectionKind, mayBeBrowser, type OriginHeaders, type OriginRules } from '../../../net/listeners/origin-rules.ts';
+import { type ConnectionKind, HOST_ADVICE, mayBeBrowser, type OriginHeaders, type OriginRules } from '../../../net/listeners/origin-rules.ts';
 import type { ResponseEnd } from './response.ts';
 
 /** Returns the rejection for a call, or null if the call is allowed. */
@@ -33,7 +33,7 @@ export function makeOriginCheck(rules: OriginRules, route: ConnectionKind, refus
 			isForeign = authority !== null && NAME.test(authority) && rules.isRebindingRisk(authority, route);
 		}
 		if (isForeign && mayBeBrowser((name) => fieldOf(head, name))) {
-			return forbid(head, `authority ${JSON.stringify(authority)} is not a known host name of this member; add it to --host-whitelist to allow it`);
+			return forbid(head, `authority ${JSON.stringify(authority)} is not a known host name of this member; ${HOST_ADVICE}`);
 		}
 		const refusal = rules.originRefusal(claimsOf(head));
 		return refusal === null ? null : forbid(head, refusal.text);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AccessSettings } from '../../../../src/config/settings/access.ts';
-import { type ConnectionKind, type OriginHeaders, OriginRules } from '../../../../src/net/listeners/origin-rules.ts';
+import { type ConnectionKind, mayBeBrowser, type OriginHeaders, OriginRules } from '../../../../src/net/listeners/origin-rules.ts';
 
 const PLAINTEXT: ConnectionKind = { isPlaintext: true };
 const TLS: ConnectionKind = { isPlaintext: false };
@@ -52,14 +52,29 @@ test('access: host: without a whitelist, any name is allowed over TLS', () => {
 	assert.equal(rules().hostRefusal('evil.example', TLS), null);
 });
 
-test('access: host: a whitelist applies to all plaintext connections, and allows only its own names', () => {
+test('access: host: a whitelist applies to all plaintext connections, and rejects every other name', () => {
 	const listed = rules({ hosts: ['db.example.org', '::1'] });
 	assert.equal(listed.hostRefusal('DB.example.org:2379', PLAINTEXT), null);
 	assert.equal(listed.hostRefusal('[::1]:2379', PLAINTEXT), null);
-	for (const host of ['evil.example', 'localhost', '127.0.0.1:2379', null]) {
-		assert.equal(listed.hostRefusal(host, PLAINTEXT)?.status, 421, String(host));
+	for (const host of ['evil.example', 'localhost.evil.example', '']) {
+		assert.equal(listed.hostRefusal(host, PLAINTEXT, false)?.status, 421, host);
 	}
 	assert.equal(listed.hostRefusal('evil.example', TLS), null);
+});
+
+test('access: host: a whitelist does not lock out the advertised names, localhost or IP addresses', () => {
+	for (const host of ['db.example.com:2379', 'localhost', '10.1.2.3:2379', null]) {
+		assert.equal(rules({ hosts: ['dash.example'] }).hostRefusal(host, PLAINTEXT), null, String(host));
+	}
+});
+
+test('access: host: PowerShell is no browser, but a page that copies its user agent is', () => {
+	const agent = { 'user-agent': 'Mozilla/5.0 (Windows NT; Windows NT 10.0; en-US) WindowsPowerShell/5.1.19041.1' };
+	const requests: Record<string, string>[] = [agent, { ...agent, 'accept-language': 'en' }];
+	assert.deepEqual(
+		requests.map((headers) => mayBeBrowser((name) => headers[name] ?? null)),
+		[false, true],
+	);
 });
 
 test('access: host: * turns the check off', () => {
