@@ -274,9 +274,9 @@ bcrypt-cost: 10
 # Default: none.
 cors: ""
 
-# Comma-separated host names accepted in plaintext HTTP requests, to prevent DNS rebinding. '*' accepts all. By default,
-# any host is accepted, with one exception: a browser request must have a Host header of localhost, an IP address, or a
-# name in --advertise-client-urls.
+# Comma-separated host names accepted in plaintext HTTP requests, to prevent DNS rebinding. '*' accepts all. Localhost,
+# IP addresses, the machine's name and the names in --advertise-client-urls are always accepted. If the list is empty,
+# other names are rejected only for browsers.
 host-whitelist: ""
 
 # ---- Operation ----
