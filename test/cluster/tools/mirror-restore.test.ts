@@ -195,18 +195,33 @@ test('mirror: restore: a source that has lost its data and has taken a write is 
 	await pair.refusesUntilReplaced({ '/app/a': '1', '/app/b': '1' });
 });
 
-test("mirror: restore: a source that has lost its data, and has compacted the mirror's revision since, is refused", async (t) => {
+test("mirror: restore: a source that has lost its data stays refused after it has compacted the mirror's revision", async (t) => {
 	const pair = await startPair(t, { source: startEtcd });
-	pair.mirror.pause();
 	await restoreMember(pair.source, null);
+	assert.equal((await pair.mirror.ended).code, 1);
 	for (let i = 0; i < 5; i++) {
 		await pair.source.client.put('/app/a', 'heartbeat');
 	}
-	await pair.source.client.put('/app/c', '1');
-	await pair.source.client.delete('/app/a');
-	await pair.source.client.compact((await pair.source.client.status()).revision);
-	pair.mirror.resume();
+	await pair.source.client.compact(await pair.source.client.put('/app/b', 'default'));
+	pair.mirror = pair.mirrorWith([]);
+	const again = pair.mirror.start().catch(() => {});
 	await pair.refusesUntilReplaced({ '/app/a': '1', '/app/b': '1' });
+	await again;
+});
+
+test('mirror: restore: a refusal ends when the right source returns, and a later compaction of replaced keys is followed', async (t) => {
+	const pair = await startPair(t, { source: startEtcd });
+	const snapshot = await saveSnapshot(pair.source);
+	await restoreMember(pair.source, null);
+	assert.equal((await pair.mirror.ended).code, 1);
+	await restoreMember(pair.source, [snapshot]);
+	await pair.mirror.start();
+	await pair.mirror.stop();
+	await pair.source.client.delete('/app/a');
+	await pair.source.client.delete('/app/b');
+	await pair.source.client.compact(await pair.source.client.put('/app/c', '1'));
+	await pair.mirror.start();
+	await pair.becomesEqual();
 });
 
 test('mirror: restore: a source that was restored with a small bump is not taken for a compacted one', async (t) => {

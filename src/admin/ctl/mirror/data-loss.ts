@@ -3,10 +3,10 @@
  * that the destination holds. etcd's API does not identify a history, and a restore with a revision bump looks like a compaction, so this file looks
  * for the traces that another history leaves.
  */
-import { RpcError } from '../../../clients/library/rpc-error.ts';
+import { GRPC, RpcError } from '../../../clients/library/rpc-error.ts';
 import { differingEntries } from '../extras/differing-keys.ts';
 import type { KeyValue } from '../extras/keyspace.ts';
-import { MAINTENANCE } from '../methods.ts';
+import { MAINTENANCE, MIGRATION } from '../methods.ts';
 import type { Session } from '../session.ts';
 import { type Clusters, hasSameValue, readBoth } from './comparison.ts';
 import { isTransient, type Position } from './position.ts';
@@ -22,38 +22,37 @@ export interface Resumption {
 	readonly isDifferent: boolean;
 }
 
+export interface DataLoss {
+	readonly message: string;
+	/** The evidence that the source has another history, or null if the destination was changed instead. */
+	readonly refusal: string | null;
+}
+
 /** Half of the default bump of a restore. At 10,000 writes per second, a cluster needs 14 hours for this many revisions. */
 const REVISIONS_MISSED_MAX = 500_000_000;
-const CHANGED = "the source's history has changed";
 
 /** Returns why the destination may hold the only copy of a key that a full comparison would delete or overwrite, or null if the comparison is safe. */
-export async function findDataLoss(clusters: Clusters, resumption: Resumption): Promise<string | null> {
+export async function findDataLoss(clusters: Clusters, resumption: Resumption): Promise<DataLoss | null> {
 	const { position, writtenAt, loadedAt, head } = resumption;
 	const { held, wanted } = readBoth(clusters, head, loadedAt);
-	const counts = { unchanged: 0, kept: 0, overwritten: 0, deleted: 0 };
+	const counts = { overwritten: 0, deleted: 0 };
 	let contradicts = resumption.isDifferent;
 	for await (const { before, after } of differingEntries(held, wanted, () => false)) {
 		const isSame = before !== null && after !== null && hasSameValue(before, after);
 		if (before !== null && !isSame && Number(before.mod_revision) > writtenAt) {
-			return 'another client has written to the mirrored keys of the destination';
+			return { message: 'another client has written to the mirrored keys of the destination', refusal: null };
 		}
 		contradicts ||= after !== null && !isSame && wasCopied(after, before !== null, position);
-		if (before !== null) {
-			counts[after === null ? 'deleted' : 'kept']++;
-			counts.overwritten += Number(after !== null && !isSame);
-			counts.unchanged += Number(isSame && Number(after?.mod_revision) <= position.revision);
+		if (before !== null && !isSame) {
+			counts[after === null ? 'deleted' : 'overwritten']++;
 		}
 	}
 	if (counts.deleted + counts.overwritten === 0) {
 		return null;
 	}
-	const cause = await otherHistoryOf(clusters.source, resumption, contradicts);
+	const refusal = position.refusal ?? (await otherHistoryOf(clusters.source, resumption, contradicts));
 	const effect = `The mirror would delete ${counts.deleted} and overwrite ${counts.overwritten} keys of the destination`;
-	if (cause !== null) {
-		return `${CHANGED}: ${cause}. ${effect}`;
-	}
-	const isReplaced = counts.unchanged === 0 && counts.deleted > counts.kept;
-	return isReplaced ? `the source may have lost its data: it has none of the mirrored keys unchanged, and lacks most of them. ${effect}` : null;
+	return refusal === null ? null : { message: `the source's history has changed: ${refusal}. ${effect}`, refusal };
 }
 
 /** True if the source's key is so old that the mirror must have copied it: its value if the destination has the key, and otherwise its creation. */
@@ -63,7 +62,7 @@ function wasCopied({ create_revision, mod_revision }: KeyValue, isHeld: boolean,
 
 async function otherHistoryOf(source: Session, { position: { revision }, head }: Resumption, contradicts: boolean): Promise<string | null> {
 	if (head < revision) {
-		return `it is at revision ${head}, but the mirror was at ${revision}`;
+		return `it went back to revision ${head} from the mirror's revision ${revision}`;
 	}
 	if (contradicts) {
 		return `its keys at revision ${revision} differ from those of the destination`;
@@ -72,14 +71,25 @@ async function otherHistoryOf(source: Session, { position: { revision }, head }:
 	return hasJumped ? `its revision has jumped from ${revision} to ${head}, as in a restore` : null;
 }
 
-/** Each revision takes a Raft entry, so only a bump can add more revisions than the log has ever had entries. */
+/** Except in a live migration, each revision takes a Raft entry, so only a bump can add more revisions than the log has ever had entries. */
 async function isAheadOfLog(source: Session, since: number): Promise<boolean> {
 	try {
 		const { header, raftIndex } = (await source.call(MAINTENANCE.status, {})).message;
-		return Number(header?.revision) - since > Number(raftIndex);
+		return Number(header?.revision) - since > Number(raftIndex) && !(await hasMigration(source));
 	} catch (error) {
-		// Some versions of etcd allow this call only for root.
+		// These calls may be allowed only for root.
 		if (error instanceof RpcError && !isTransient(error)) {
+			return false;
+		}
+		throw error;
+	}
+}
+
+async function hasMigration(source: Session): Promise<boolean> {
+	try {
+		return (await source.call(MIGRATION.status, { local: true })).message.phase !== 'none';
+	} catch (error) {
+		if (error instanceof RpcError && error.code === GRPC.unimplemented) {
 			return false;
 		}
 		throw error;

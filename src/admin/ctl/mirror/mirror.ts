@@ -3,6 +3,7 @@
  * resumes from that position after a restart. If it cannot resume, it runs a full comparison, which rewrites every key that differs.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { reasonOf } from '../../../base/reason.ts';
 import { GRPC, isStaleLogin, RpcError } from '../../../clients/library/rpc-error.ts';
 import { type mvccpb, etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
@@ -11,7 +12,7 @@ import { EXIT, Failure } from '../failure.ts';
 import { KV, WATCH } from '../methods.ts';
 import type { Stream } from '../session.ts';
 import { type Clusters, type Difference, differenceOf, differences, isPositionKey, rangeOf } from './comparison.ts';
-import { findDataLoss } from './data-loss.ts';
+import { type DataLoss, findDataLoss } from './data-loss.ts';
 import { type Change, type GroupLimits, groupChanges, isReached, type Reached } from './groups.ts';
 import { IdleProgress } from './idle-progress.ts';
 import { type Lag, LagMeter } from './lag.ts';
@@ -201,13 +202,15 @@ export class Mirror {
 		const { modified: writtenAt, loadedAt } = this.#positions;
 		const verdict = isWhole && changes === null ? await verify(clusters, { source: revision, destination: loadedAt }) : null;
 		if (verdict === 'equal') {
+			if (position.refusal !== undefined) {
+				await this.#tryCommit([], this.#positionOf(position));
+			}
 			return null;
 		}
 		const isDifferent = verdict === 'different';
 		const loss = replaces ? null : await findDataLoss(clusters, { position, writtenAt, loadedAt, head: head.revision, isDifferent });
 		if (loss !== null) {
-			const remedy = 'Save a snapshot of the destination, which may hold the only copy. Then use --replace to make it match the source';
-			throw new Failure(EXIT.error, `${loss}. ${remedy}`);
+			await this.#refuse(position, loss);
 		}
 		if (verdict === null) {
 			return isWhole ? `revision ${revision} was only partially written` : 'the last comparison was interrupted';
@@ -215,6 +218,17 @@ export class Mirror {
 		return isDifferent
 			? `the destination differs from the source at revision ${revision}, as after a restore`
 			: `the source or the destination has compacted the mirror's revision ${revision}`;
+	}
+
+	/** Stores the refusal first, so that a supervisor's restarts cannot outlast the evidence. */
+	async #refuse(position: Position, { message, refusal }: DataLoss): Promise<never> {
+		if (refusal !== null && position.refusal === undefined) {
+			await this.#positions.commit([], { ...position, refusal }).catch((error: unknown) => {
+				this.#options.warn(`Warning: the refusal could not be stored in the destination, so do not restart the mirror: ${reasonOf(error)}`);
+			});
+		}
+		const remedy = 'Save a snapshot of the destination, which may hold the only copy. Then use --replace to make it match the source';
+		throw new Failure(EXIT.error, `${message}. ${remedy}`);
 	}
 
 	/**

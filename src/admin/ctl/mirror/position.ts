@@ -27,6 +27,8 @@ export interface Position extends Reached {
 	readonly isWhole: boolean;
 	/** When this position was written, according to the mirror's clock. */
 	readonly at: string;
+	/** Why the source was found to have another history. It is stored because the source's later writes and compactions erase the evidence. */
+	readonly refusal?: string | undefined;
 }
 
 export const NOTHING_REACHED: Reached = { revision: 0, changes: null };
@@ -147,14 +149,14 @@ export function isTransient(error: unknown): error is RpcError {
 	return error instanceof RpcError && TRANSIENT_CODES.includes(error.code);
 }
 
-function encode({ source, prefix, revision, changes, isWhole, at }: Position): Buffer {
-	return Buffer.from(JSON.stringify({ source, prefix, revision, changes, isWhole, at }));
+function encode({ source, prefix, revision, changes, isWhole, at, refusal }: Position): Buffer {
+	return Buffer.from(JSON.stringify({ source, prefix, revision, changes, isWhole, at, refusal }));
 }
 
 function parse(value: Uint8Array, name: string): Position {
-	const { source, prefix, revision, changes, isWhole, at } = (parseObject(Buffer.from(value).toString()) ?? {}) as unknown as Position;
+	const { source, prefix, revision, changes, isWhole, at, refusal } = (parseObject(Buffer.from(value).toString()) ?? {}) as unknown as Position;
 	if (typeof source === 'string' && Number.isSafeInteger(revision)) {
-		return { source, prefix, revision, changes, isWhole, at };
+		return { source, prefix, revision, changes, isWhole, at, refusal };
 	}
 
 	throw new Failure(EXIT.error, `the destination's key ${JSON.stringify(name)} does not hold a valid mirror position: delete it to start over`);

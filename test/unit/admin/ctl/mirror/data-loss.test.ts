@@ -14,10 +14,11 @@ interface Case {
 	readonly head?: number;
 	/** Null if the source refuses to report its status. */
 	readonly raftIndex?: number | null;
+	readonly phase?: string;
 	readonly position?: Partial<Position>;
 }
 
-function sessionOf(keys: Keys, head: number, raftIndex: number | null): never {
+function sessionOf(keys: Keys, head: number, raftIndex: number | null, phase = 'none'): never {
 	const kvs = Object.entries(keys).map(([key, [value, modified, created = modified]]) => ({
 		key: Buffer.from(key),
 		value: Buffer.from(value),
@@ -27,14 +28,23 @@ function sessionOf(keys: Keys, head: number, raftIndex: number | null): never {
 	return {
 		stream: async () => ({ send: () => {}, end: () => {}, responses: [{ message: { range_response: { kvs } } }] }),
 		call: async () =>
-			raftIndex === null ? Promise.reject(new RpcError(GRPC.permissionDenied, 'denied')) : { message: { header: { revision: head }, raftIndex } },
+			raftIndex === null
+				? Promise.reject(new RpcError(GRPC.permissionDenied, 'denied'))
+				: { message: { header: { revision: head }, raftIndex, phase } },
 	} as never;
 }
 
-function check({ source, destination = { a: ['1', 49], b: ['1', 50] }, head = 20, raftIndex = 30, position }: Case): Promise<string | null> {
+async function check({
+	source,
+	destination = { a: ['1', 49], b: ['1', 50] },
+	head = 20,
+	raftIndex = 30,
+	phase,
+	position,
+}: Case): Promise<string | null> {
 	const prefixes = { from: Buffer.alloc(0), to: Buffer.alloc(0) };
-	return findDataLoss(
-		{ source: sessionOf(source, head, raftIndex), destination: sessionOf(destination, 60, 0), prefixes },
+	const loss = await findDataLoss(
+		{ source: sessionOf(source, head, raftIndex, phase), destination: sessionOf(destination, 60, 0), prefixes },
 		{
 			position: { source: '1', prefix: '', revision: 10, changes: null, isWhole: true, at: '', ...position },
 			writtenAt: 50,
@@ -43,6 +53,7 @@ function check({ source, destination = { a: ['1', 49], b: ['1', 50] }, head = 20
 			isDifferent: false,
 		},
 	);
+	return loss?.message ?? null;
 }
 
 const BUMPED = 1_000_000_009;
@@ -50,6 +61,8 @@ const BUMPED = 1_000_000_009;
 const SAFE: Readonly<Record<string, Case>> = {
 	'keys were deleted and added': { source: { a: ['1', 9], c: ['1', 15] } },
 	'every key was rewritten': { source: { a: ['2', 15, 9], b: ['2', 16] } },
+	'all keys were replaced by others': { source: { c: ['1', 15] } },
+	'a live migration has batched the revisions': { source: { a: ['1', 9] }, head: 1_009, phase: 'following' },
 	'the source refuses to report its status': { source: { a: ['1', 9] }, raftIndex: null },
 	'a restored source has every key of the destination': { source: { a: ['1', 9], b: ['1', 10], c: ['1', BUMPED + 1] }, head: BUMPED + 1 },
 	'the source was restored before the mirror began': { source: { a: ['1', 9] }, head: BUMPED + 5, position: { revision: BUMPED } },
@@ -62,8 +75,8 @@ const UNSAFE: Readonly<Record<string, readonly [Case, RegExp]>> = {
 	'an old key was never copied': [{ source: { a: ['1', 9], c: ['1', 15, 2] } }, /keys at revision 10 differ/],
 	'the revision has outrun the Raft log': [{ source: { a: ['1', 9] }, head: 1_009 }, /jumped/],
 	'the default bump, in a source that refuses to report its status': [{ source: { a: ['1', 9] }, head: BUMPED, raftIndex: null }, /jumped/],
-	'no mirrored key is left': [{ source: { c: ['1', 15] } }, /may have lost its data/],
-	'the source was emptied during a comparison': [{ source: { a: ['1', 2] }, head: 2, position: { isWhole: false } }, /is at revision 2/],
+	'an earlier refusal is stored': [{ source: { c: ['1', 15] }, position: { refusal: 'it went back' } }, /history has changed: it went back/],
+	'the source was emptied during a comparison': [{ source: { a: ['1', 2] }, head: 2, position: { isWhole: false } }, /went back to revision 2/],
 	'the source was restored within a revision': [{ source: { a: ['1', 9] }, head: BUMPED, position: { changes: 1 } }, /jumped/],
 	'a client has written to the destination': [{ source: { a: ['1', 9] }, destination: { a: ['1', 49], z: ['1', 51] } }, /another client/],
 };
