@@ -3,59 +3,98 @@
  * depend on a clock. The default is a constant, which is too small if an earlier restore has already used it. A backup target shows that.
  */
 import { createHash } from 'node:crypto';
-import { connect } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { openCertificates } from '../admin/preflight/certificates.ts';
 import { FatalError } from '../base/exit-codes.ts';
 import { BUMP_REVISION } from '../base/limits.ts';
+import { reasonOf } from '../base/reason.ts';
 import type { Config } from '../config/config.ts';
-import { splitUrl } from '../config/urls.ts';
+import type { BackupTargetSettings } from '../config/settings/backups.ts';
+import type { PeerTls } from '../net/peers/http-client.ts';
+import { SILENT } from '../protocol/interfaces/logger.ts';
 import { bootstrapCluster } from '../runtime/cluster-bootstrap.ts';
 import { runWork } from '../services/backups/run.ts';
+import { writeLine } from './fatal-exit.ts';
 
-const CONNECT_MILLISECONDS = 2_000;
+const PEER_MILLISECONDS = 2_000;
+const LIST_MILLISECONDS_MAX = 10_000;
 
-/** `revision` is that of the imported data. Throws if the default would reuse revisions, and the members cannot agree on more by themselves. */
-export async function defaultBump(config: Config, revision: number): Promise<number> {
-	const highest = await highestBackedUp(config);
-	const needed = BUMP_REVISION * (1 + Math.max(0, Math.round((highest - revision) / BUMP_REVISION)));
+export interface Imported {
+	readonly revision: number;
+	/** As in ImportedState. */
+	readonly source: string;
+	/** For the import of a local file: the member's backup target. */
+	readonly configuredTarget?: BackupTargetSettings | undefined;
+}
+
+/** Throws if the default would reuse revisions, and the members cannot agree on more by themselves. */
+export async function defaultBump(config: Config, { revision, source, configuredTarget }: Imported): Promise<number> {
+	const highest = await (configuredTarget === undefined ? highestBackedUp(config, config.backups) : highestIfReadable(config, configuredTarget));
+	const needed = bumpAbove(highest - revision);
 	if (needed === BUMP_REVISION || config.initialCluster.length === 1) {
 		return needed;
 	}
-	// The higher backups may come from this very restore, if the other members are already running. They reject a member with another amount.
-	const others = config.initialCluster.filter(({ name }) => name !== config.name).flatMap(({ urls }) => urls);
-	if ((await Promise.all(others.map(isListening))).includes(true)) {
-		return BUMP_REVISION;
+	// The higher backups may come from this very restore, if the other members are already running.
+	const used = (await bumpsOfPeers(config, source)).find((bump) => bumpAbove(bump) >= needed);
+	if (used !== undefined) {
+		return used;
 	}
 	const fact = `an earlier restore has taken this cluster to revision ${highest}, so the default bump would reuse revisions`;
-	const late = `If the other members already have this restore, use the --bump-revision that their imports printed instead`;
+	const late = `If the other members already have this restore, add the amount that their imports printed instead, probably --bump-revision ${needed - BUMP_REVISION}`;
 	throw new FatalError('bad_flag', `nothing was restored: ${fact}: add --bump-revision ${needed} on every machine. ${late}`);
 }
 
+/** Returns the bump for a restore that discards this many revisions. */
+function bumpAbove(revisions: number): number {
+	return BUMP_REVISION * (1 + Math.max(0, Math.round(revisions / BUMP_REVISION)));
+}
+
 /** Returns 0 without a backup target. With several founders, only their own cluster counts, so that a rehearsal on spare machines is not refused. */
-async function highestBackedUp(config: Config): Promise<number> {
-	if (config.backups === null) {
+async function highestBackedUp(config: Config, settings: BackupTargetSettings | null): Promise<number> {
+	if (settings === null) {
 		return 0;
 	}
-	const listed = await runWork<'list'>({ task: 'list', where: { settings: config.backups } });
+	const listed = await runWork<'list'>({ task: 'list', where: { settings } });
 	if (!listed.ok) {
 		throw new FatalError(listed.kind === 'settings' ? 'bad_config' : 'snapshot_unusable', listed.reason);
 	}
-	const { clusterId } = bootstrapCluster(config, (bytes) => createHash('sha1').update(bytes).digest());
+	const clusterId = clusterIdOf(config);
 	const relevant = listed.value.backups.filter((backup) => config.initialCluster.length === 1 || backup.clusterId === clusterId);
 	return relevant.reduce((highest, backup) => Math.max(highest, backup.revision), 0);
 }
 
-/** Only connects, because an import has no certificates. */
-function isListening(url: string): Promise<boolean> {
-	const parts = splitUrl(url);
-	if (parts === null) {
-		return Promise.resolve(false);
+/** A local file may be the only way to recover while the target is down, so the target must not prevent its import. */
+async function highestIfReadable(config: Config, settings: BackupTargetSettings): Promise<number> {
+	const listing = highestBackedUp(config, settings).catch(reasonOf);
+	const result = await Promise.race([listing, sleep(LIST_MILLISECONDS_MAX, 'the listing timed out', { ref: false })]);
+	if (typeof result === 'number') {
+		return result;
 	}
-	const socket = connect({ host: parts.host, port: parts.port, timeout: CONNECT_MILLISECONDS });
-	return new Promise<boolean>((resolve) => {
-		socket.once('connect', () => resolve(true));
-		socket.once('timeout', () => resolve(false));
-		socket.once('error', () => resolve(false));
-	}).finally(() => socket.destroy());
+	writeLine(`quorate: warning: the backup target was not checked for an earlier restore, which would require a larger --bump-revision: ${result}`);
+	return 0;
+}
+
+function clusterIdOf(config: Config): string {
+	return bootstrapCluster(config, (bytes) => createHash('sha1').update(bytes).digest()).clusterId;
+}
+
+/** Returns the bumps of the running founders that have imported the same source. */
+async function bumpsOfPeers(config: Config, source: string): Promise<readonly number[]> {
+	const { fetchMembers } = await import('../net/peers/members-page.ts');
+	const tls = await peerTlsOf(config);
+	const urls = config.initialCluster.filter(({ name }) => name !== config.name).flatMap((member) => member.urls);
+	const reports = await Promise.all(urls.map((url) => fetchMembers(url, tls, PEER_MILLISECONDS)));
+	const clusterId = clusterIdOf(config);
+	const states = reports.map((report) => ('clusterId' in report && report.clusterId === clusterId ? (report.restoredState ?? '') : ''));
+	return states.filter((state) => state.startsWith(`${source}, `)).map((state) => Number(/, --bump-revision (\d+)/.exec(state)?.[1] ?? 0));
+}
+
+/** The files may be missing, for example if they were in the old data directory. The peers then count as not running. */
+function peerTlsOf(config: Config): Promise<PeerTls> {
+	return openCertificates(config, SILENT).then(
+		({ peer }) => peer,
+		() => null,
+	);
 }
 
 /** The line of an import's summary that shows the bump. */

@@ -74,7 +74,7 @@ async function restore({ config, point, withoutAuth, bumpRevision }: RestoreArgu
 		writeLine(`quorate: replayed ${done.toLocaleString('en')} of ${of.toLocaleString('en')} log entries`),
 	);
 	const stateOf = (restored: Bumped) => ({
-		source: `archived log at revision ${restored.revision} with hash ${restored.hash}, entry ${restored.index} of term ${restored.term}`,
+		source: sourceOf(restored),
 		bumpRevision: restored.bumpRevision,
 		withoutAuth,
 	});
@@ -85,7 +85,7 @@ async function restore({ config, point, withoutAuth, bumpRevision }: RestoreArgu
 					{ recoveryPoint: point, dataDirectory, founding, withoutAuth, restores, ...options },
 					{ target, logger: STDERR_LOGGER, progress },
 				);
-				const needed = isBumpFinal ? options.bumpRevision : await defaultBump(config, restored.revision);
+				const needed = isBumpFinal ? options.bumpRevision : await defaultBump(config, { revision: restored.revision, source: sourceOf(restored) });
 				if (needed !== options.bumpRevision) {
 					throw new OtherBumpNeeded(needed);
 				}
@@ -102,6 +102,10 @@ async function restore({ config, point, withoutAuth, bumpRevision }: RestoreArgu
 		}
 	};
 	return attempt({ bumpRevision: bumpRevision ?? BUMP_REVISION }, bumpRevision !== null);
+}
+
+function sourceOf({ revision, hash, index, term }: Restored): string {
+	return `archived log at revision ${revision} with hash ${hash}, entry ${index} of term ${term}`;
 }
 
 function summary({ config }: RestoreArguments, { revision, hash, time, bumpRevision }: Bumped): string {

@@ -89,7 +89,8 @@ export async function importFile(
 		const status = withPathInErrors(args.file, () => runToCompletion(inspectSnapshot(reader, reporter('checked'))));
 		const imported = args.withoutAuth ? { ...status, auth: null } : status;
 		const revision = storeRevisionOf(reader, status);
-		const bump = args.bumpRevision ?? (await defaultBump(args.config, revision));
+		const bump =
+			args.bumpRevision ?? (await defaultBump(args.config, { revision, source: sourceOf(status), configuredTarget: args.configuredTarget }));
 		await makeDirectory(args, reader, imported, bump);
 		writeRestoreMarker(args.config.dataDir, { revision, ...origin });
 		return summary(args, imported, { revision, bump });
@@ -98,15 +99,20 @@ export async function importFile(
 	}
 }
 
+function sourceOf({ revision, hash }: SnapshotStatus): string {
+	return `snapshot of revision ${revision} with hash ${hash.toString(16)}`;
+}
+
 function makeDirectory(
 	{ config, file, withoutAuth, leaseSeconds = 0 }: Extract<ImportArguments, { kind: 'import' }>,
 	reader: BboltFileReader,
-	{ auth, records, revision, hash }: SnapshotStatus,
+	status: SnapshotStatus,
 	bumpRevision: number,
 ): Promise<number> {
+	const { auth, records } = status;
 	const report = reporter('imported');
 	const compressesValues = config.valueCompression === 'zstd';
-	const stateOf = () => ({ source: `snapshot of revision ${revision} with hash ${hash.toString(16)}`, bumpRevision, withoutAuth, leaseSeconds });
+	const stateOf = () => ({ source: sourceOf(status), bumpRevision, withoutAuth, leaseSeconds });
 	return bootstrapDirectory<number>(config, stateOf, (dataDirectory, founding) =>
 		withPathInErrors(file, () =>
 			runToCompletion(

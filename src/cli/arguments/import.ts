@@ -8,7 +8,14 @@ import { toError } from '../../config/load.ts';
 import { type OptionName, optionSpec, shownDefault } from '../../config/options/table.ts';
 import { badConfig, good, type Result, type Setting } from '../../config/setting.ts';
 import type { BackupTargetSettings } from '../../config/settings/backups.ts';
-import { BACKUP_TARGET_OPTIONS, type Borrowed, BUCKET_OPTIONS, borrowSettings, type Sources } from '../../config/sources/borrowed.ts';
+import {
+	BACKUP_TARGET_OPTIONS,
+	type Borrowed,
+	BUCKET_OPTIONS,
+	borrowSettings,
+	loadBackupTarget,
+	type Sources,
+} from '../../config/sources/borrowed.ts';
 import type { RecoveryPoint } from '../../services/backups/pitr/catalog.ts';
 import { type CommandFlag, type CommandLine, type CommandSpec, type Help, readCommandLine, type UsageError, usageError } from './command-line.ts';
 
@@ -28,6 +35,8 @@ export type ImportArguments =
 			readonly bumpRevision: number | null;
 			/** If set, replaces the TTL of every lease. */
 			readonly leaseSeconds?: number;
+			/** The member's backup target, if `file` is a local file. It may show an earlier restore. */
+			readonly configuredTarget?: BackupTargetSettings;
 			readonly config: Config;
 	  }
 	| {
@@ -55,6 +64,14 @@ const MEMBER_OPTIONS: readonly OptionName[] = [
 	'initial-cluster',
 	'initial-cluster-token',
 	'initial-advertise-peer-urls',
+];
+/** An import reads these only from the file or the environment, to query the running members for their bump. */
+const PEER_TLS_OPTIONS: readonly OptionName[] = [
+	'peer-cert-file',
+	'peer-key-file',
+	'peer-client-cert-file',
+	'peer-client-key-file',
+	'peer-trusted-ca-file',
 ];
 /** Options that find the other members at first boot. They have no effect on an imported member, which skips discovery. */
 const DISCOVERY_OPTIONS: readonly OptionName[] = ['discovery', 'discovery-srv', 'discovery-token', 'join'];
@@ -165,7 +182,10 @@ export function readImportArguments(argv: readonly string[], sources = NO_SOURCE
 		return usageError(IMPORT, `import requires one file, got ${args.length}`);
 	}
 	const leases = flags.isGiven('lease-ttl') ? { leaseSeconds: Number(flags.integer('lease-ttl')) } : {};
-	return { kind: 'import', file, skipHashCheck, ...shared, ...leases };
+	const target =
+		config.backups === null ? loadBackupTarget(flags.isGiven('config-file') ? [`--config-file=${flags.text('config-file')}`] : [], sources) : null;
+	const earlier = target?.ok === true && target.value !== null ? { configuredTarget: target.value } : {};
+	return { kind: 'import', file, skipHashCheck, ...shared, ...leases, ...earlier };
 }
 
 function serverFlag(name: OptionName, help: string): CommandFlag {
@@ -177,7 +197,7 @@ function readConfig({ flags, args: [file] }: CommandLine, sources: ImportSources
 	// A name with a slash is always treated as a path, so a mistyped path is reported as a missing file.
 	const isLocal = file !== undefined && (file.includes('/') || sources.isFile(file));
 	const usesBackups = !isLocal || given.some(({ name }) => name === 'backup-target');
-	const borrowed = borrowSettings([...MEMBER_OPTIONS, ...(usesBackups ? BACKUP_TARGET_OPTIONS : [])], given, sources);
+	const borrowed = borrowSettings([...MEMBER_OPTIONS, ...PEER_TLS_OPTIONS, ...(usesBackups ? BACKUP_TARGET_OPTIONS : [])], given, sources);
 	if (!borrowed.ok) {
 		return borrowed;
 	}

@@ -4,6 +4,7 @@
 // Placement: own
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { makeTempDirectory } from '../../support/cleanup.ts';
@@ -97,10 +98,15 @@ test('restores: revisions: a late member arrives at the same revision, and a sec
 		await cluster.assertEqualStores();
 
 		await Promise.all(cluster.members.map((member) => member.kill()));
-		const refused = await restore(m1);
+		// A TCP proxy in front of a stopped member accepts connections.
+		const proxy = createServer((socket) => socket.destroy()).listen(Number(new URL(m2.peerUrl).port), new URL(m2.peerUrl).hostname);
+		const refused = await restore(m1).finally(() => proxy.close());
 		const remedy = /add (--bump-revision \d+) on every machine/.exec(refused.stderr)?.[1]?.split(' ') ?? [];
 		assert.deepEqual([refused.code, remedy.length], [2, 2], refused.stderr);
 		const { stdout } = await restore(m1, ...remedy);
 		assert.ok(Number(/continues at revision (\d+)/.exec(stdout)?.[1]) > seen, stdout);
+		await restore(m2, ...remedy);
+		await Promise.all([m1.start(), m2.start()]);
+		assert.match((await restore(late)).stdout, /\(--bump-revision 2000000000\)/);
 	});
 });
