@@ -1,13 +1,15 @@
 /** The driver's work after the cutover: keeps the source fenced, revokes its roles, and protects the leases until they expire there or the source stops. */
 import { CODES } from '../../base/error-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
-import type { Migration } from '../../state/migration/record.ts';
+import type { Migration, Report } from '../../state/migration/record.ts';
 import { revokeRoles } from './access.ts';
 import { clearFences, raiseFence } from './fence.ts';
 import { LeaseGuard } from './lease-guard.ts';
 import { LocalError, type LocalStore } from './local-store.ts';
 import type { Session } from './session.ts';
 import { CALL_MILLISECONDS, WrongCluster } from './source.ts';
+
+type FenceReport = Required<Pick<Report, 'fencedRevision' | 'breach'>>;
 
 const POLL_MILLISECONDS = 1_000;
 /** The held writes wait at most this long for the source's users to lose their roles. */
@@ -36,7 +38,7 @@ export class Retirement {
 		return stopped.length > Math.max(endpoints.length, sourceVoters) / 2;
 	}
 
-	/** Returns when all leases have run out on the source. Throws if the session's member of the source fails. */
+	/** Returns when all leases have run out on a source that has stayed fenced. Throws if the session's member of the source fails. */
 	async run(session: Session): Promise<void> {
 		const { endpoint } = session.source;
 		try {
@@ -70,37 +72,55 @@ export class Retirement {
 			}
 			last = revision;
 			// An error here must not count as a stopped source, which would allow `finish`. The next iteration tries again.
-			await this.#keepFenced(session).catch(() => {});
-			if (this.guard.size === 0) {
+			const isFenced = await this.#keepFenced(session, revision).catch(() => null);
+			const found = fenceReport(migration().report, revision, isFenced);
+			if (this.guard.size === 0 && found.breach === '') {
 				return step({ kind: 'finish' });
 			}
-			await this.#report(session);
+			await this.#report(session, found);
 			await local.until(() => false, POLL_MILLISECONDS, signal);
 			signal.throwIfAborted();
 		}
 	}
 
 	/**
-	 * Raises the fence again if it was disarmed, as a job that defragments etcd may do. A driver that has never seen the fence leaves the source alone:
-	 * this cluster may have been started by accident, long after its clients have returned to the source.
+	 * Raises the fence again if it was disarmed, as a job that defragments etcd may do. Returns false if the source stays unfenced. A driver that has
+	 * never seen the fence leaves a source with new writes alone: this cluster may have been started by accident, after its clients have returned there.
 	 */
-	async #keepFenced(session: Session): Promise<void> {
-		const fenceId = session.migration().fences.at(-1);
-		if ((await clearFences(session)).isFenced) {
-			this.#hasSeenFence = true;
-		} else if (this.#hasSeenFence && fenceId !== undefined) {
+	async #keepFenced(session: Session, revision: number): Promise<boolean> {
+		const { fences, report } = session.migration();
+		const fenceId = fences.at(-1);
+		if (!(await clearFences(session)).isFenced) {
+			if (fenceId === undefined || !(this.#hasSeenFence || revision === report.fencedRevision)) {
+				return false;
+			}
 			await raiseFence(session.source, fenceId);
 			session.logger.log('error', "migration: etcd's CORRUPT alarm was disarmed, and is raised again; stop etcd now");
 		}
+		this.#hasSeenFence = true;
+		return true;
 	}
 
-	async #report({ migration, step }: Session): Promise<void> {
+	async #report({ migration, step }: Session, found: FenceReport): Promise<void> {
 		const { problem, report } = migration();
 		const leaseWarnings = this.guard.warnings;
-		if (problem !== '' || leaseWarnings.join() !== (report.leaseWarnings ?? []).join()) {
-			await step({ kind: 'report', report: { ...report, leaseWarnings } });
+		const isChanged = found.fencedRevision !== report.fencedRevision || found.breach !== (report.breach ?? '');
+		if (problem !== '' || isChanged || leaseWarnings.join() !== (report.leaseWarnings ?? []).join()) {
+			await step({ kind: 'report', report: { ...report, ...found, leaseWarnings } });
 		}
 	}
+}
+
+/** `revision` is the source's. `isFenced` is null if the source's alarms could not be read. */
+function fenceReport(report: Report, revision: number, isFenced: boolean | null): FenceReport {
+	const fencedRevision = report.fencedRevision ?? (isFenced === true ? revision : undefined);
+	if (isFenced === false) {
+		return { fencedRevision, breach: "etcd's CORRUPT alarm was disarmed, so etcd accepts writes that are not copied" };
+	}
+	if (fencedRevision !== undefined && revision > fencedRevision) {
+		return { fencedRevision, breach: `etcd has accepted writes after revision ${fencedRevision} that are not copied` };
+	}
+	return { fencedRevision, breach: isFenced === null ? (report.breach ?? '') : '' };
 }
 
 /** Ends the migration after the operator has confirmed that the source is stopped. Runs on any member. Throws a LocalError if it is refused. */

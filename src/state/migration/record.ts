@@ -41,6 +41,10 @@ export interface Report {
 	readonly authBypass?: string;
 	/** After the cutover: describes the leases that are still extended on the source. */
 	readonly leaseWarnings?: readonly string[];
+	/** After the cutover: the revision at which the source was first seen fenced. */
+	readonly fencedRevision?: number | undefined;
+	/** After the cutover: describes how the source accepts, or has accepted, writes. Empty or absent if it has not. */
+	readonly breach?: string;
 	/** The endpoint to which the members forward requests while other members of the source are hashed. Empty or absent at other times. */
 	readonly detour?: string;
 	/** The revision of the empty record that a restore with --bump-revision left in the source, or 0. Absent until a snapshot has been searched. */
@@ -124,13 +128,14 @@ export function rolledBackFences({ phase, fences }: Migration): readonly string[
 	return phase === 'fencing' || phase === 'sealing' || phase === 'switched' || phase === 'done' ? fences.slice(0, -1) : fences;
 }
 
-/** Returns the conditions that prevent a cutover, as far as the replicated state shows them. */
+/** Returns the conditions that prevent a cutover, or the end of the migration after it, as far as the replicated state shows them. */
 export function blockersOf({ phase, problem, report, ignoresClients }: Migration): readonly string[] {
 	if (phase === 'aborted' || phase === 'failed') {
 		return [phase === 'aborted' ? 'the migration was aborted' : `the migration has failed: ${problem}`];
 	}
 	if (phase === 'sealing' || phase === 'switched' || phase === 'done') {
-		return [];
+		const { breach = '' } = report;
+		return phase === 'switched' && breach !== '' ? [`${breach}: stop etcd now, and run quorate migrate finish`] : [];
 	}
 	const isUncompared = phase !== 'loading' && report.equalSince === 0 && report.difference === '';
 	const isIgnoring = ignoresClients && (phase === 'checking' || phase === 'fencing');

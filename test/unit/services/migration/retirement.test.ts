@@ -2,12 +2,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CODES } from '../../../../src/base/error-codes.ts';
+import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
+import { longFromHex } from '../../../../src/protocol/etcdpb/long-id.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { Driver } from '../../../../src/services/migration/driver.ts';
 import { LocalStore } from '../../../../src/services/migration/local-store.ts';
 import { finishMigration } from '../../../../src/services/migration/retirement.ts';
 import { CALL_MILLISECONDS, WrongCluster } from '../../../../src/services/migration/source.ts';
-import { warningsOf } from '../../../../src/state/migration/record.ts';
+import { ALARM } from '../../../../src/state/alarms/table.ts';
+import { blockersOf, warningsOf } from '../../../../src/state/migration/record.ts';
 import { decodeStep } from '../../../../src/state/migration/steps.ts';
 import { MigratingStore } from '../../state/migration/store.ts';
 import { VirtualClock } from './virtual-clock.ts';
@@ -15,12 +18,16 @@ import { VirtualClock } from './virtual-clock.ts';
 /** `deposed`: the member still reports TTLs as the leader, but another member acknowledges the renewals. */
 type Link = 'up' | 'stopped' | 'partitioned' | 'replaced' | 'deposed';
 
+const FENCE_ID = 'f'.repeat(16);
+
 /** Times are in seconds since the cutover. */
 class Site {
 	readonly store = new MigratingStore();
 	readonly #clock: VirtualClock;
 	readonly #ttl: number;
 	link: Link = 'up';
+	isFenced = true;
+	etcdRevision = 1;
 	local: LocalStore;
 	/** When the lease ends in quorate, and when it ends according to the last renewal that etcd acknowledged. */
 	endsAt: number;
@@ -38,7 +45,7 @@ class Site {
 		this.store.drive({ kind: 'loaded', revision: 1, compactRevision: -1 });
 		this.store.drive({ kind: 'leases', granted: [['171', ttl]], removed: [], revision: 1 });
 		this.store.step({ kind: 'cutover', ignoresClients: true });
-		for (const step of [{ kind: 'fence', fenceId: 'f' }, { kind: 'commit', revision: 1 }, { kind: 'switch' }]) {
+		for (const step of [{ kind: 'fence', fenceId: FENCE_ID }, { kind: 'commit', revision: 1 }, { kind: 'switch' }]) {
 			this.store.drive(step);
 		}
 		this.electLeader();
@@ -109,7 +116,12 @@ class Site {
 		return {
 			endpoint,
 			close: () => {},
-			head: () => call(true, () => ({ revision: 1 })),
+			head: () => call(true, () => ({ revision: this.etcdRevision })),
+			call: (_, request) =>
+				call(true, () => {
+					this.isFenced ||= pb.AlarmRequest.decode(request.finish()).action === pb.AlarmRequest.AlarmAction.ACTIVATE;
+					return { alarms: this.isFenced ? [{ memberID: longFromHex(FENCE_ID), alarm: ALARM.corrupt }] : [] };
+				}),
 			timeToLive: () => call(false, () => ({ remaining: Math.trunc(this.#endsOnEtcdAt - this.now), granted: this.#ttl })),
 		};
 	}
@@ -201,5 +213,26 @@ for (const [what, act, expected] of WARNINGS) {
 			await act(site);
 			await site.pass(32);
 			assert.match(warningsOf(site.store.migration).join(), expected);
+		}));
+}
+
+const DISARMED = [
+	['a new leader raises the fence again if etcd has no new writes', { etcdRevision: 1, isNewLeader: true }, true, /^$/],
+	['a new leader reports an etcd with new writes, and leaves it alone', { etcdRevision: 2, isNewLeader: true }, false, /alarm was disarmed/],
+	['writes before the fence is raised again are reported', { etcdRevision: 2, isNewLeader: false }, true, /accepted writes after revision 1/],
+] as const;
+
+for (const [what, { etcdRevision, isNewLeader }, isFenced, blocker] of DISARMED) {
+	test(`retirement: disarmed fence: ${what}`, () =>
+		withSite(90, async (site) => {
+			await site.pass(2);
+			Object.assign(site, { isFenced: false, etcdRevision });
+			if (isNewLeader) {
+				site.electLeader();
+			}
+			// The lease runs out on etcd in this time, which must not end the report.
+			await site.pass(60);
+			assert.equal(site.isFenced, isFenced);
+			assert.match(blockersOf(site.store.migration).join(), blocker);
 		}));
 }
