@@ -3,7 +3,6 @@
  * depend on a clock. The default is a constant, which is too small if an earlier restore has already used it. A backup target shows that.
  */
 import { createHash } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { openCertificates } from '../admin/preflight/certificates.ts';
 import { FatalError } from '../base/exit-codes.ts';
 import { BUMP_REVISION } from '../base/limits.ts';
@@ -50,11 +49,11 @@ function bumpAbove(revisions: number): number {
 }
 
 /** Returns 0 without a backup target. With several founders, only their own cluster counts, so that a rehearsal on spare machines is not refused. */
-async function highestBackedUp(config: Config, settings: BackupTargetSettings | null): Promise<number> {
+async function highestBackedUp(config: Config, settings: BackupTargetSettings | null, millisecondsMax?: number): Promise<number> {
 	if (settings === null) {
 		return 0;
 	}
-	const listed = await runWork<'list'>({ task: 'list', where: { settings } });
+	const listed = await runWork<'list'>({ task: 'list', where: { settings } }, () => {}, millisecondsMax);
 	if (!listed.ok) {
 		throw new FatalError(listed.kind === 'settings' ? 'bad_config' : 'snapshot_unusable', listed.reason);
 	}
@@ -65,12 +64,12 @@ async function highestBackedUp(config: Config, settings: BackupTargetSettings | 
 
 /** A local file may be the only way to recover while the target is down, so the target must not prevent its import. */
 async function highestIfReadable(config: Config, settings: BackupTargetSettings): Promise<number> {
-	const listing = highestBackedUp(config, settings).catch(reasonOf);
-	const result = await Promise.race([listing, sleep(LIST_MILLISECONDS_MAX, 'the listing timed out', { ref: false })]);
+	const result = await highestBackedUp(config, settings, LIST_MILLISECONDS_MAX).catch(reasonOf);
 	if (typeof result === 'number') {
 		return result;
 	}
-	writeLine(`quorate: warning: the backup target was not checked for an earlier restore, which would require a larger --bump-revision: ${result}`);
+	const advice = 'If this cluster was restored before, repeat the import with a larger --bump-revision';
+	writeLine(`quorate: warning: the backup target could not be listed within ${LIST_MILLISECONDS_MAX} ms (${result}). ${advice}`);
 	return 0;
 }
 

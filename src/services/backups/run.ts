@@ -87,9 +87,9 @@ export type Outcome<Value = JobResults[keyof JobResults]> = { readonly ok: true;
 const WORK_MILLISECONDS_MAX = 12 * 3_600_000;
 const OUTPUT_CHARACTERS_MAX = 64 * 2 ** 20;
 
-function startWork(job: Job): JobProcess {
+function startWork(job: Job, timeout = WORK_MILLISECONDS_MAX): JobProcess {
 	const script = fileURLToPath(new URL(import.meta.url.endsWith('.ts') ? './process.ts' : '../services/backups/process.js', import.meta.url));
-	const started = startJobProcess([script], { timeout: WORK_MILLISECONDS_MAX, killSignal: 'SIGKILL' });
+	const started = startJobProcess([script], { timeout, killSignal: 'SIGKILL' });
 	if (started.ok) {
 		// Leave stdin open. It closes when this process exits, which makes the child exit too.
 		started.child.stdin.write(`${JSON.stringify(job)}\n`);
@@ -101,8 +101,9 @@ function startWork(job: Job): JobProcess {
 export function runWork<Task extends Exclude<keyof JobResults, 'send'>>(
 	job: Extract<Job, { readonly task: Task }>,
 	report: ReportBackup = () => {},
+	millisecondsMax = WORK_MILLISECONDS_MAX,
 ): Promise<Outcome<JobResults[Task]>> {
-	const started = startWork(job);
+	const started = startWork(job, millisecondsMax);
 	if (!started.ok) {
 		return Promise.resolve(notStarted(started.reason));
 	}
