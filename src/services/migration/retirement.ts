@@ -38,7 +38,7 @@ export class Retirement {
 		return stopped.length > Math.max(endpoints.length, sourceVoters) / 2;
 	}
 
-	/** Returns when all leases have run out on a source that has stayed fenced. Throws if the session's member of the source fails. */
+	/** Returns when all leases have run out on a fenced source. Throws if the session's member of the source fails. */
 	async run(session: Session): Promise<void> {
 		const { endpoint } = session.source;
 		try {
@@ -74,7 +74,7 @@ export class Retirement {
 			// An error here must not count as a stopped source, which would allow `finish`. The next iteration tries again.
 			const isFenced = await this.#keepFenced(session, revision).catch(() => null);
 			const found = fenceReport(migration().report, revision, isFenced);
-			if (this.guard.size === 0 && found.breach === '') {
+			if (this.guard.size === 0 && (isFenced === true || found.breach === '')) {
 				return step({ kind: 'finish' });
 			}
 			await this.#report(session, found);

@@ -230,8 +230,8 @@ for (const [what, { etcdRevision, isNewLeader }, isFenced, blocker] of DISARMED)
 			if (isNewLeader) {
 				site.electLeader();
 			}
-			// The lease runs out on etcd in this time, which must not end the report.
-			await site.pass(60);
+			// The lease runs out on etcd after 45 s, which must not end the report about an unfenced etcd.
+			await site.pass(isFenced ? 5 : 60);
 			assert.equal(site.isFenced, isFenced);
 			assert.match(blockersOf(site.store.migration).join(), blocker);
 		}));
