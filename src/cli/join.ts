@@ -3,16 +3,28 @@
  * member fetches the member list. members/joining.ts interprets the responses.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { FatalError } from '../base/exit-codes.ts';
 import type { Config } from '../config/config.ts';
 import type { PeerTls } from '../net/peers/http-client.ts';
-import { agreedMatch, isConfirmedAsNew, type JoiningMember, matchMember, type ReportedCluster, refuseIfFounded } from '../state/members/joining.ts';
+import {
+	agreedMatch,
+	dataLostError,
+	findStarted,
+	isConfirmedAsNew,
+	type JoiningMember,
+	matchMember,
+	type ReportedCluster,
+	refuseIfFounded,
+} from '../state/members/joining.ts';
 import type { MemberIdentity } from '../storage/data-dir/member-identity.ts';
+import { readAbstention } from '../storage/fs/abstention-marker.ts';
 
 const TIMEOUT_MILLISECONDS = 1_000;
 /** Retries are needed because the queried member may not have applied the `member add` yet. */
 const ROUNDS_MAX = 5;
 const PAUSE_MILLISECONDS = 500;
+const RECHECK_MILLISECONDS = 2_000;
 
 /** Throws if this member would bootstrap its cluster a second time. Unreachable members may not have started yet, so it then starts and abstains. */
 export async function refuseIfKnown(config: Config, tls: PeerTls, own: { readonly memberId: string; readonly clusterId: string }): Promise<void> {
@@ -25,6 +37,22 @@ export async function refuseIfKnown(config: Config, tls: PeerTls, own: { readonl
 	if (config.backups !== null) {
 		await (await import('./lost-data.ts')).refuseIfBackedUp(config, { clusterId: own.clusterId, reports }, queryPeers);
 	}
+}
+
+/**
+ * Repeats that query for as long as the member abstains, because a cluster that was restored or taken over refuses an empty member's connections.
+ * Returns the error with which the member must exit, or null once it takes part.
+ */
+export async function awaitRecognition(config: Config, tls: PeerTls, memberId: string): Promise<FatalError | null> {
+	while (readAbstention(config.dataDir)) {
+		await sleep(RECHECK_MILLISECONDS, null, { ref: false });
+		const known = findStarted(memberId, (await queryAll(otherUrls(config), tls)).filter(isMemberList));
+		// The marker is read after the responses, because a member removes it before it publishes its name.
+		if (known !== null && readAbstention(config.dataDir)) {
+			return dataLostError(known);
+		}
+	}
+	return null;
 }
 
 export interface JoinedMember extends MemberIdentity {
@@ -78,7 +106,7 @@ export async function joinCluster(config: Config, tls: PeerTls): Promise<JoinedM
 			}
 		}
 		if (round < ROUNDS_MAX) {
-			await new Promise((resolve) => setTimeout(resolve, PAUSE_MILLISECONDS));
+			await sleep(PAUSE_MILLISECONDS);
 		}
 	}
 	throw new FatalError('join_failed', `--initial-cluster: cannot join the cluster: ${[...problems].join('; ')}`);

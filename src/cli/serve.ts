@@ -39,7 +39,7 @@ import { findMovedDirectory, requireInPlace } from '../storage/fs/held-directori
 import { DataGuard } from './data-guard.ts';
 import type { EarlyThreads } from './early-threads.ts';
 import { endSoon, setThreadStopper } from './fatal-exit.ts';
-import { joinCluster, refuseIfKnown } from './join.ts';
+import { awaitRecognition, joinCluster, refuseIfKnown } from './join.ts';
 import type { LogArchiveThread } from './log-archive.ts';
 import { programName } from './program-name.ts';
 import type { CertificateRenewal, RenewalPorts } from './renewal.ts';
@@ -122,6 +122,7 @@ export async function serve(
 	}
 	await supervisor.start();
 	void findSeparateStore().then((problem) => problem === null || endSoon('data_dir_foreign', problem));
+	void awaitRecognition(config, certificates.peer, self.memberId).then((error) => error === null || endSoon(error.reason, error.message));
 	notice.opened();
 	stop.ready();
 	void renewal?.check();

@@ -109,12 +109,15 @@ export function dataLostError({ id, name }: MemberNames): FatalError {
 	return new FatalError('member_known', `member ${id} has already been bootstrapped, but its data is not in this data directory: ${remedy}`);
 }
 
+/** Returns the member's record from a report that has its name, or null. */
+export function findStarted(memberId: string, reports: readonly ReportedCluster[]): ReportedMember | null {
+	return reports.flatMap(({ members }) => members).find(({ id, name }) => id === memberId && name !== '') ?? null;
+}
+
 function refuseIfStarted(memberId: string, reports: readonly ReportedCluster[]): void {
-	for (const { members } of reports) {
-		const known = members.find(({ id, name }) => id === memberId && name !== '');
-		if (known !== undefined) {
-			throw dataLostError(known);
-		}
+	const known = findStarted(memberId, reports);
+	if (known !== null) {
+		throw dataLostError(known);
 	}
 }
 

@@ -14,7 +14,7 @@ import { eventually } from '../../support/eventually.ts';
 import { fullTest, isFullForm } from '../../support/full-form.ts';
 import { Cluster, runOnCluster } from '../../support/members/cluster.ts';
 import { memberNamesFrom, startExpectingFailure } from '../../support/members/discovered-members.ts';
-import { clusterSpec, formatInitialCluster, Member, makeAddresses, startMember } from '../../support/members/member.ts';
+import { clusterSpec, etcdSpec, formatInitialCluster, Member, makeAddresses, startMember } from '../../support/members/member.ts';
 import { DnsServer } from '../../support/network/dns-server.ts';
 import { Relay } from '../../support/network/relay.ts';
 import { killAll } from '../../support/processes/server-process.ts';
@@ -179,6 +179,18 @@ fullTest('cluster: lost disks: the discovery service refuses an emptied member, 
 	};
 	await withFounders(3, work, { flagsOf: () => ({ 'initial-cluster': '', discovery }) }).finally(() => service.kill());
 });
+
+fullTest('cluster: lost disks: an emptied member of a cluster that was taken over from etcd names the remedy', () =>
+	withFounders(3, async (cluster) => {
+		const initialCluster = formatInitialCluster(cluster.members);
+		const etcds = cluster.members.map((member) => new Member(etcdSpec(member, {}, initialCluster), member));
+		await Promise.all(etcds.map((etcd) => etcd.start()));
+		await Promise.all(etcds.map((etcd) => etcd.stop()));
+		const roles = await writeAndCutPower(cluster);
+		await bootInOrder(cluster, [...roles.emptied, ...roles.stale, roles.holder], roles);
+		await assertNothingLost(roles);
+	}),
+);
 
 test('cluster: lost disks: a founder that is late, and was killed at its first start, becomes a voter', () =>
 	withFounders(3, async (cluster) => {
