@@ -11,8 +11,9 @@ import type { Config } from '../config/config.ts';
 import type { BackupTargetSettings } from '../config/settings/backups.ts';
 import type { PeerTls } from '../net/peers/http-client.ts';
 import { SILENT } from '../protocol/interfaces/logger.ts';
-import { bootstrapCluster } from '../runtime/cluster-bootstrap.ts';
+import { bootstrapCluster, type ClusterBootstrap } from '../runtime/cluster-bootstrap.ts';
 import { runWork } from '../services/backups/run.ts';
+import { findStarted } from '../state/members/joining.ts';
 import { writeLine } from './fatal-exit.ts';
 
 const PEER_MILLISECONDS = 2_000;
@@ -57,7 +58,7 @@ async function highestBackedUp(config: Config, settings: BackupTargetSettings | 
 	if (!listed.ok) {
 		throw new FatalError(listed.kind === 'settings' ? 'bad_config' : 'snapshot_unusable', listed.reason);
 	}
-	const clusterId = clusterIdOf(config);
+	const { clusterId } = identityOf(config);
 	const relevant = listed.value.backups.filter((backup) => config.initialCluster.length === 1 || backup.clusterId === clusterId);
 	return relevant.reduce((highest, backup) => Math.max(highest, backup.revision), 0);
 }
@@ -73,8 +74,8 @@ async function highestIfReadable(config: Config, settings: BackupTargetSettings)
 	return 0;
 }
 
-function clusterIdOf(config: Config): string {
-	return bootstrapCluster(config, (bytes) => createHash('sha1').update(bytes).digest()).clusterId;
+function identityOf(config: Config): ClusterBootstrap {
+	return bootstrapCluster(config, (bytes) => createHash('sha1').update(bytes).digest());
 }
 
 /** Returns the bumps of the running founders that have imported the same source. */
@@ -83,8 +84,10 @@ async function bumpsOfPeers(config: Config, source: string): Promise<readonly nu
 	const tls = await peerTlsOf(config);
 	const urls = config.initialCluster.filter(({ name }) => name !== config.name).flatMap((member) => member.urls);
 	const reports = await Promise.all(urls.map((url) => fetchMembers(url, tls, PEER_MILLISECONDS)));
-	const clusterId = clusterIdOf(config);
-	const states = reports.map((report) => ('clusterId' in report && report.clusterId === clusterId ? (report.restoredState ?? '') : ''));
+	const { clusterId, memberId } = identityOf(config);
+	const own = reports.filter((report) => 'clusterId' in report).filter((report) => report.clusterId === clusterId);
+	// If this member has run beside them, they belong to an earlier restore of the same source.
+	const states = findStarted(memberId, own) === null ? own.map(({ restoredState = '' }) => restoredState) : [];
 	return states.filter((state) => state.startsWith(`${source}, `)).map((state) => Number(/, --bump-revision (\d+)/.exec(state)?.[1] ?? 0));
 }
 

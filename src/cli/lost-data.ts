@@ -8,7 +8,6 @@ import type { Config } from '../config/config.ts';
 import type { BackupTargetSettings } from '../config/settings/backups.ts';
 import { runWork } from '../services/backups/run.ts';
 import type { ReportedCluster } from '../state/members/joining.ts';
-import { NOT_RESTORED } from '../state/members/restored-state.ts';
 
 const LIST_MILLISECONDS_MAX = 10_000;
 /** The time for a founder that is merely late to find a peer with data. Its peer port stays closed meanwhile, so empty founders form no quorum. */
@@ -41,9 +40,7 @@ export async function refuseIfBackedUp(
 }
 
 export function hasPeerWithData(clusterId: string, reports: readonly ReportedCluster[]): boolean {
-	const hasData = ({ members, restoredState = NOT_RESTORED }: ReportedCluster): boolean =>
-		restoredState !== NOT_RESTORED || members.some(({ name }) => name !== '');
-	return reports.some((report) => report.clusterId === clusterId && hasData(report));
+	return reports.some((report) => report.clusterId === clusterId && report.members.some(({ name }) => name !== ''));
 }
 
 /** Returns the backup's name. A backup of revision 1 has no keys to protect. */

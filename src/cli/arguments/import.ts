@@ -205,7 +205,9 @@ function readConfig({ flags, args: [file] }: CommandLine, sources: ImportSources
 	if (discovery !== null) {
 		return badConfig(`${discovery.label}: an import cannot discover or join other members: list the founding members with --initial-cluster`);
 	}
-	const checked = checkSettings(borrowed.value.settings);
+	// The peer certificates serve only to query the running members, so an incomplete set must not prevent the import.
+	const withTls = checkSettings(borrowed.value.settings);
+	const checked = withTls.ok ? withTls : checkSettings(borrowed.value.settings.filter(({ name }) => !PEER_TLS_OPTIONS.some((each) => each === name)));
 	return checked.ok ? good(checked.value.config) : checked;
 }
 

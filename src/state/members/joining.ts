@@ -5,6 +5,7 @@
 
 import { FatalError } from '../../base/exit-codes.ts';
 import { areSameUrls } from '../../base/ip-address.ts';
+import { NOT_RESTORED } from './restored-state.ts';
 
 /** A member as reported by a peer. */
 export interface ReportedMember {
@@ -78,10 +79,15 @@ export function agreedMatch(joining: JoiningMember, reports: readonly ReportedCl
 	return first;
 }
 
-/** Called before bootstrapping a cluster. Throws if a peer reports that this member has already run in the cluster or was removed from it. */
+/** Called before bootstrapping a cluster. Throws if a peer reports that this member has run in the cluster or was removed, or if the peer was restored. */
 export function refuseIfFounded(own: { readonly memberId: string; readonly clusterId: string }, reports: readonly ReportedCluster[]): void {
 	refuseIfStarted(own.memberId, reports);
-	for (const { clusterId, members } of reports) {
+	for (const { clusterId, members, restoredState = NOT_RESTORED } of reports) {
+		// A majority of empty founders would otherwise serve an empty store, and end the restored member.
+		if (clusterId === own.clusterId && restoredState !== NOT_RESTORED) {
+			const fact = `this member has no data, but another member of cluster ${clusterId} was restored from (${restoredState})`;
+			throw new FatalError('data_dir_foreign', `${fact}: run quorate import here too, with the same backup and options`);
+		}
 		// A peer that has not opened its store yet reports no members.
 		if (clusterId === own.clusterId && members.length > 0 && !members.some(({ id }) => id === own.memberId)) {
 			throw new FatalError('member_removed', `member ${own.memberId} has been removed from cluster ${clusterId}, of which it was an initial member`);

@@ -21,14 +21,13 @@ async function restore({ name, peerUrl, dataDir }: Member, file: string, ...flag
 	await importSnapshot(file, dataDir, ['--name', name, '--initial-cluster', founders, '--initial-advertise-peer-urls', peerUrl, ...flags]);
 }
 
-async function assertRefused(member: Member): Promise<void> {
+const MISMATCH = /this member was restored from \(.*\), but most members from \(snapshot of .* run quorate import with the same backup/;
+
+async function assertRefused(member: Member, message = MISMATCH): Promise<void> {
 	member.lines.length = 0;
 	await assert.rejects(member.start());
 	assert.equal((await member.ended).code, EXIT_CODES.data_dir_foreign);
-	assert.match(
-		member.lines.join('\n'),
-		/this member was restored from \(.*\), but most members from \(snapshot of .* run quorate import with the same backup/,
-	);
+	assert.match(member.lines.join('\n'), message);
 }
 
 before(async () => {
@@ -61,7 +60,7 @@ test('import: a founder that was the only one to bump the revision exits', async
 
 test('import: a founder that imported nothing exits', async () => {
 	rmSync(m3.dataDir, { recursive: true });
-	await assertRefused(m3);
+	await assertRefused(m3, /this member has no data, but another member .* was restored from \(snapshot of .* run quorate import here too/);
 });
 
 test('import: the rejected founder serves after importing the same snapshot as the others', async () => {

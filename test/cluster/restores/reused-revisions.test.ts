@@ -97,6 +97,8 @@ test('restores: revisions: a late member arrives at the same revision, and a sec
 		const seen = await late.client.put('key', 'discarded');
 		await cluster.assertEqualStores();
 
+		await m1.kill();
+		assert.equal((await restore(m1)).code, 2, 'the members of the first restore were taken for those of the second');
 		await Promise.all(cluster.members.map((member) => member.kill()));
 		// A TCP proxy in front of a stopped member accepts connections.
 		const proxy = createServer((socket) => socket.destroy()).listen(Number(new URL(m2.peerUrl).port), new URL(m2.peerUrl).hostname);

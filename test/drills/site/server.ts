@@ -58,7 +58,8 @@ export class Server {
 			this.joinCommand === null ? founder : `${this.joinCommand} --data-dir ${this.dataDir}`,
 			`--placement ${placement} --quota-backend-bytes ${this.#site.quotaBytes}`,
 			...(this.#site.shape.hasBackups ? [backups.replace('10s', '1s')] : []),
-			...(isSecure ? ['--v2-anonymous-access=false'] : []),
+			// Earlier releases have another default, and `doctor` reports the difference.
+			...(isSecure || this.release !== 'current' ? ['--v2-anonymous-access=false'] : []),
 			...(this.walDir === null ? [] : [`--wal-dir ${this.walDir}`]),
 		].join(' ');
 	}

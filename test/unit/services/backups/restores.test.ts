@@ -222,12 +222,12 @@ test('backups: history: a second import of the same revision needs no confirmati
 	assert.deepEqual(await target.listed(), [-8]);
 });
 
-test('backups: history: an empty founder is late if a peer of its cluster has run or was restored', () => {
+test('backups: history: an empty founder is late if a peer of its cluster has run', () => {
 	const peer = (name: string, more = {}) => ({ clusterId: 'a1', members: [{ id: '1', name, peerUrls: [] }], ...more });
 	const cases = [[], [peer('m1')], [peer('', { restoredState: 'a snapshot' })], [peer('')], [peer('m1', { clusterId: 'b2' })]];
 	assert.deepEqual(
 		cases.map((reports) => hasPeerWithData('a1', reports)),
-		[false, true, true, false, false],
+		[false, true, false, false, false],
 	);
 });
 

@@ -115,3 +115,8 @@ test('members: joining: a voter whose list lacks the joining member confirms not
 	];
 	assert.equal(isConfirmedAsNew('3', responses), false);
 });
+
+test('members: joining: an empty founder is refused beside a peer that was restored', () => {
+	const restored = { ...report({ c: '' }), restoredState: 'snapshot 1234' };
+	assert.throws(() => refuseIfFounded(OWN, [restored]), /was restored from \(snapshot 1234\): run quorate import here too/);
+});
