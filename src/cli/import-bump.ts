@@ -86,8 +86,9 @@ async function bumpsOfPeers(config: Config, source: string): Promise<readonly nu
 	const reports = await Promise.all(urls.map((url) => fetchMembers(url, tls, PEER_MILLISECONDS)));
 	const { clusterId, memberId } = identityOf(config);
 	const own = reports.filter((report) => 'clusterId' in report).filter((report) => report.clusterId === clusterId);
-	// If this member has run beside them, they belong to an earlier restore of the same source.
-	const states = findStarted(memberId, own) === null ? own.map(({ restoredState = '' }) => restoredState) : [];
+	// If this member has run beside them or was removed, they belong to an earlier restore of the same source.
+	const waiting = findStarted(memberId, own) === null ? own.filter(({ members }) => members.some(({ id }) => id === memberId)) : [];
+	const states = waiting.map(({ restoredState = '' }) => restoredState);
 	return states.filter((state) => state.startsWith(`${source}, `)).map((state) => Number(/, --bump-revision (\d+)/.exec(state)?.[1] ?? 0));
 }
 

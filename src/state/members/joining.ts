@@ -83,14 +83,14 @@ export function agreedMatch(joining: JoiningMember, reports: readonly ReportedCl
 export function refuseIfFounded(own: { readonly memberId: string; readonly clusterId: string }, reports: readonly ReportedCluster[]): void {
 	refuseIfStarted(own.memberId, reports);
 	for (const { clusterId, members, restoredState = NOT_RESTORED } of reports) {
+		// A peer that has not opened its store yet reports no members.
+		if (clusterId === own.clusterId && members.length > 0 && !members.some(({ id }) => id === own.memberId)) {
+			throw new FatalError('member_removed', `member ${own.memberId} has been removed from cluster ${clusterId}, of which it was an initial member`);
+		}
 		// A majority of empty founders would otherwise serve an empty store, and end the restored member.
 		if (clusterId === own.clusterId && restoredState !== NOT_RESTORED) {
 			const fact = `this member has no data, but another member of cluster ${clusterId} was restored from (${restoredState})`;
 			throw new FatalError('data_dir_foreign', `${fact}: run quorate import here too, with the same backup and options`);
-		}
-		// A peer that has not opened its store yet reports no members.
-		if (clusterId === own.clusterId && members.length > 0 && !members.some(({ id }) => id === own.memberId)) {
-			throw new FatalError('member_removed', `member ${own.memberId} has been removed from cluster ${clusterId}, of which it was an initial member`);
 		}
 	}
 }
