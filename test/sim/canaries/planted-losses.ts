@@ -13,10 +13,10 @@ export const PLANTED_LOSSES: readonly PlantedBug[] = [
 	},
 	{
 		name: 'emptied-member-forgets-its-name',
-		about: 'an empty member votes again once it has caught up, although the log shows that it has run before',
+		about: 'an empty member votes again once it has caught up, although its peers and the log show that it has run before',
 		file: 'src/actors/raft/abstention.ts',
-		find: "id === this.#identity.id && name !== ''",
-		replace: 'false',
+		find: 'this.#identity = identity;',
+		replace: 'this.#identity = identity; this.membersChanged = () => {}; this.recognized = () => {};',
 		seedsMax: 100,
 		focus: 'lostDisks',
 	},
