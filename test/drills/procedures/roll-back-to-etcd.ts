@@ -40,5 +40,9 @@ export const procedure = {
 		clients.start();
 		await checkStores(drill);
 		await takeOver(drill);
+		const confirmation = /quorate backup now --new-history/.exec(steps)?.[0];
+		if (site.shape.hasBackups && confirmation !== undefined) {
+			await operator.run(confirmation);
+		}
 	},
 };

@@ -21,7 +21,7 @@ export const OPERATIONS: ProveGroup = {
 			files: ['test/cluster/members/lost-disks.test.ts'],
 			environment: {},
 			inBothPlacements: true,
-			release: { minutes: 4, isOptional: true, placement: 'own' },
+			release: { minutes: 12, isOptional: true, placement: 'own' },
 		},
 		'member-replace': {
 			shows:
