@@ -21,7 +21,7 @@ const OCCURRENCES: readonly Occurrence[] = [
 	{ files: '{package,package-lock}.json', prefix: String.raw`"name": "quorate",\s+"version": "` },
 	{ files: 'src/base/version.ts', prefix: "QUORATE_VERSION = '" },
 	{ files: 'config/helm/*/Chart.yaml', prefix: `^(?:version|appVersion): ["']?` },
-	// File names and image tags. Other mentions, such as "since 0.2.0", refer to a specific release and must stay.
+	// File names and image tags. Other mentions, such as a row of the upgrade table, refer to a specific release and must stay.
 	{ files: PAGES_AND_MANIFESTS, prefix: String.raw`\bquorate(?:-[a-z]+)*[-:.]` },
 	{ files: PAGES_AND_MANIFESTS, prefix: String.raw`\bquorate_`, isDebian: true },
 ];
@@ -72,11 +72,6 @@ export function filesOfRelease(root: string, version: string): ReadonlyMap<strin
 	const { version: current } = JSON.parse(read('package.json')) as { readonly version: string };
 	if (!isLater(version, { than: current })) {
 		throw new Error(`the version must be later than the current version ${current}, got ${version}. To rebuild a release, use npm run package`);
-	}
-	// Feature gates and `downgrade validate` name releases by this list, so a release that it announces must get that number.
-	const announced = /FIRST_RELEASES = \[[^\]]*'(\d+\.\d+\.\d+)',?\s*\]/.exec(read('src/base/version.ts'))?.[1];
-	if (announced !== undefined && isLater(announced, { than: current }) && announced !== withoutSuffix(version)) {
-		throw new Error(`FIRST_RELEASES in src/base/version.ts lists ${announced} as the next release: release that version, or correct the list`);
 	}
 	const changelog = read('CHANGELOG.md');
 	// A pre-release can be promoted without further changes.

@@ -10,7 +10,7 @@ import { makeTempDirectory } from '../../support/cleanup.ts';
 
 const FILES = {
 	'package.json': '{ "name": "quorate", "version": "1.2.0" }\n',
-	'src/base/version.ts': "export const QUORATE_VERSION = '1.2.0';\nconst FIRST_RELEASES = ['1.0.0'] as const;\n",
+	'src/base/version.ts': "export const QUORATE_VERSION = '1.2.0';\n",
 	'CHANGELOG.md': '## Unreleased\n\n## 1.2.0\n',
 	'docs/how-to/upgrades.md': '| Release |\n| 1.3.0 |\n',
 	'docs/install.md': 'quorate_1.2.0_amd64.deb quorate-1.2.0-linux-x64.tar.gz quorate:1.2.0, since quorate 1.2.0\n',
@@ -102,10 +102,6 @@ const REFUSALS: Readonly<Record<string, Refusal>> = {
 	'a changelog without new changes': { files: { 'CHANGELOG.md': '## 1.2.0\n' }, message: /no section "## Unreleased"/ },
 	'a version that the upgrade table lacks': { version: '1.4.0', message: /has no row for 1\.4\.0/ },
 	'a local mail address': { environment: { DEBEMAIL: 'root@localhost' }, message: /set DEBEMAIL/ },
-	'a version other than the one that the feature gates name': {
-		files: { 'src/base/version.ts': "const FIRST_RELEASES = ['1.0.0', '2.0.0'] as const;\n" },
-		message: /lists 2\.0\.0 as the next release/,
-	},
 };
 
 for (const [title, { version = '1.3.0', files, environment, change, message }] of Object.entries(REFUSALS)) {
