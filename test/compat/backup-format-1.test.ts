@@ -1,14 +1,13 @@
 /**
- * Checks that this build reads all data written by the commits 97e76144 (the first with backup format 1), c930bd53 (data format 2), 2b6cf482,
- * 6b736ae3, 052b9a85, 54ff9dc3 and 70a90c39, and still has their flags and metrics. Each commit's folder contains the data directories of a stopped and
- * a killed member, a snapshot, and a backup target with two backups and the log archive.
+ * Checks that this build reads all data written by the commits in SAMPLES. 97e76144 is the first with backup format 1, and c930bd53 has data format 2.
+ * Each commit's folder contains the data directories of a stopped and a killed member, a snapshot, and a backup target with two backups and the log
+ * archive.
  */
 // Tier: extended
 import assert from 'node:assert/strict';
 import path from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { test } from 'node:test';
 import { PROTOCOL_VERSION } from '../../src/base/version.ts';
-import { ALL_NAMES } from '../../src/config/options/table.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { fetchMetrics, figure } from '../support/clients/metrics-text.ts';
 import { quorateCtl } from '../support/clients/quorate-ctl.ts';
@@ -89,30 +88,10 @@ for (const sample of SAMPLES) {
 		});
 	});
 
-	describe(`compat: ${commit}: a member that was stopped`, () => {
-		let member: Member;
-		before(async () => {
-			member = await startMember({ name: 'm', dataDir: await samples.unpack('stopped') });
-		});
-		after(() => member.stop());
-
-		test(`compat: ${commit}: a member that was stopped starts with all its data and tenants`, async () => {
+	test(`compat: ${commit}: a member that was stopped starts with all its data and tenants`, async () => {
+		await withMember({ name: 'm', dataDir: await samples.unpack('stopped') }, async (member) => {
 			await assertComplete(member, sample);
 			await assertTenants(member, sample);
 		});
-
-		test(`compat: ${commit}: every metric still exists, with the same type`, async () => {
-			const families = await fetchMetrics(member.clientUrl);
-			const missing = samples.lines('metrics.txt').filter((line) => {
-				const [name = '', type] = line.split(' ');
-				return families.get(name)?.type !== type;
-			});
-			assert.deepEqual(missing, []);
-		});
-	});
-
-	test(`compat: ${commit}: every flag still exists`, () => {
-		const missing = samples.lines('flags.txt').filter((flag) => !ALL_NAMES.includes(flag.replace('--', '')));
-		assert.deepEqual(missing, []);
 	});
 }

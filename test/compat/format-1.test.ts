@@ -1,22 +1,21 @@
 /**
- * Checks that this build reads all data written by commit 9ac9c4e, the first with format 1 (docs/how-to/upgrades.md), and still has its flags and
- * metrics. 9ac9c4e/ contains three data directories: one stopped cleanly, one killed, and one that the commit itself rejected as corrupt because its
- * v2 values were written twice in one commit. It also contains a snapshot, and the expected output of the `tell` script for these members.
+ * Checks that this build reads all data written by commit 9ac9c4e, the first with format 1 (docs/how-to/upgrades.md). 9ac9c4e/ contains three data
+ * directories: one stopped cleanly, one killed, and one that the commit itself rejected as corrupt because its v2 values were written twice in one
+ * commit. It also contains a snapshot, and the expected output of the `tell` script for these members.
  */
 // Needs: curl, etcdctl
 import assert from 'node:assert/strict';
 import path from 'node:path';
-import { after, before, describe, test } from 'node:test';
-import { ALL_NAMES } from '../../src/config/options/table.ts';
+import { test } from 'node:test';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { fetchMetrics } from '../support/clients/metrics-text.ts';
 import { importSnapshot } from '../support/from-etcd/etcd-snapshot.ts';
-import { type Member, startMember } from '../support/members/member.ts';
+import { startMember } from '../support/members/member.ts';
 import { dumpMember, Samples } from './samples.ts';
 
 const samples = new Samples('9ac9c4e');
 
 for (const [name, expected, state] of [
+	['stopped', 'stopped', 'was stopped'],
 	['killed', 'killed', 'was killed'],
 	['rewritten', 'stopped', 'was rejected as corrupt'],
 ] as const) {
@@ -34,30 +33,4 @@ test('compat: format 1: a snapshot is imported completely', async () => {
 	// The last line is the v2 tree, which etcd's snapshot format does not include.
 	assert.deepEqual((await dumpMember(member)).slice(0, -1), samples.lines('stopped.expected').slice(0, -1));
 	await member.stop();
-});
-
-describe('compat: format 1: a member that was stopped', () => {
-	let member: Member;
-	before(async () => {
-		member = await startMember({ name: 'm', dataDir: await samples.unpack('stopped') });
-	});
-	after(() => member.stop());
-
-	test('compat: format 1: a member that was stopped starts with all its data', async () => {
-		assert.deepEqual(await dumpMember(member), samples.lines('stopped.expected'));
-	});
-
-	test('compat: metrics: every metric still exists, with the same type', async () => {
-		const families = await fetchMetrics(member.clientUrl);
-		const missing = samples.lines('metrics.txt').filter((line) => {
-			const [name = '', type] = line.split(' ');
-			return families.get(name)?.type !== type;
-		});
-		assert.deepEqual(missing, []);
-	});
-});
-
-test('compat: flags: every flag still exists', () => {
-	const missing = samples.lines('flags.txt').filter((flag) => !ALL_NAMES.includes(flag.replace('--', '')));
-	assert.deepEqual(missing, []);
 });

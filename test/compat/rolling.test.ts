@@ -1,26 +1,30 @@
 /**
- * Rolling upgrade and downgrade between an earlier release (RELEASE) and this build, under load. Each version leads and sends snapshots to the
- * other. ROUNDS is the number of cycles, PUTS the number of puts between two steps, and PLACEMENTS the placements to test.
+ * Rolling upgrade and downgrade between the last release and this build, under load, with TLS, a tenant and compressed values. Each version leads and
+ * sends snapshots to the other. ROUNDS is the number of cycles, PUTS the number of puts between two steps, and PLACEMENTS the placements to test.
  */
 // Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PROTOCOL_VERSION } from '../../src/base/version.ts';
+import { makeTempDirectory } from '../support/cleanup.ts';
 import { fetchMetrics, figure } from '../support/clients/metrics-text.ts';
 import { quorateCtl } from '../support/clients/quorate-ctl.ts';
 import { eventually } from '../support/eventually.ts';
 import { PutWorkload } from '../support/loads/put-workload.ts';
-import { type Cluster, withCluster } from '../support/members/cluster.ts';
+import { Cluster, type ClusterOptions, runOnCluster } from '../support/members/cluster.ts';
 import { lastEntryOf, untilLogCompacted } from '../support/members/log-start.ts';
-import type { Member } from '../support/members/member.ts';
-import { Installations, makeLeader, type Release } from '../support/members/releases.ts';
+import { clusterSpec, formatInitialCluster, Member, makeAddresses, withFreshPorts } from '../support/members/member.ts';
+import { Installations, LAST_RELEASE, makeLeader, type Release } from '../support/members/releases.ts';
+import { securityFlags, toHttps } from '../support/members/secure-members.ts';
+import { freePorts } from '../support/network/free-ports.ts';
+import { TestPki } from '../support/network/test-pki.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 1);
 const PUTS = Number(process.env['PUTS'] ?? 20);
 /** An empty entry uses the default placement of the tests. */
 const PLACEMENTS = (process.env['PLACEMENTS'] ?? '').split(',');
-const OLD = (process.env['RELEASE'] ?? '97e76144') as Release;
-const OLD_PROTOCOL = { '97e76144': 2, c930bd53: 5, '2b6cf482': 5, '01220145': 5, '6b736ae3': 5, '052b9a85': 5, '54ff9dc3': 5, '70a90c39': 5 }[OLD];
+/** Large enough to be compressed. */
+const VALUE_BYTES = 2_048;
 const FLAGS = { 'snapshot-count': '100', 'snapshot-catchup-entries': '100', 'corrupt-check-time': '2s' };
 
 class Roll {
@@ -59,13 +63,24 @@ class Roll {
 		this.snapshots += 1;
 	}
 
-	/** Asserts that a tenant change succeeds on the first attempt, and that the cluster version reaches `version`. */
-	async assertVersion(member: Member, version: number): Promise<void> {
+	/** Asserts that a tenant change succeeds on the first attempt. */
+	async changeTenant(member: Member): Promise<void> {
 		this.#limit += 1;
 		const { code, stderr } = await quorateCtl(member.clientUrl, ['tenant', 'set', 'a', '--prefix', '/a/', '--max-keys', String(this.#limit)]);
 		assert.equal(code, 0, stderr);
-		const isReached = async (): Promise<boolean> => figure(await fetchMetrics(member.clientUrl), 'quorate_cluster_protocol_version') === version;
-		await eventually(isReached, { what: `${member.name} to report cluster version ${version}`, everyMs: 300 });
+	}
+
+	/** The last release lowers the cluster version, and decompresses its store, if it takes this build for a member without compression. */
+	async assertCompressed(): Promise<void> {
+		const { acknowledged } = this.#workload;
+		for (const member of this.#cluster.members) {
+			const hasAll = async (): Promise<boolean> => {
+				const metrics = await fetchMetrics(member.clientUrl);
+				assert.equal(figure(metrics, 'quorate_cluster_protocol_version'), PROTOCOL_VERSION, `the cluster version at ${member.name}`);
+				return figure(metrics, 'quorate_store_compressed_values') >= acknowledged;
+			};
+			await eventually(hasAll, { what: `${member.name} to have ${acknowledged} compressed values at the full cluster version`, everyMs: 300 });
+		}
 	}
 
 	async assertTenants(): Promise<void> {
@@ -78,17 +93,43 @@ class Roll {
 async function rollForwardAndBack(roll: Roll, [m1, m2, m3]: readonly Member[]): Promise<void> {
 	assert.ok(m1 !== undefined && m2 !== undefined && m3 !== undefined, 'three members');
 	await roll.switchTo(m1, 'current');
-	await roll.assertVersion(m1, OLD_PROTOCOL);
+	await roll.changeTenant(m1);
 	await roll.sendSnapshot(m2, m1);
-	await roll.assertVersion(m1, OLD_PROTOCOL);
-	await roll.sendSnapshot(m1, m3);
+	await roll.changeTenant(m1);
 	await roll.switchTo(m2, 'current');
+	// A restart makes the last old member query the versions of the others again.
+	await roll.switchTo(m3, LAST_RELEASE);
+	await roll.changeTenant(m3);
+	await roll.assertCompressed();
+	await roll.sendSnapshot(m1, m3);
+	await roll.assertCompressed();
 	await roll.switchTo(m3, 'current');
-	await roll.assertVersion(m3, PROTOCOL_VERSION);
-	await roll.switchTo(m1, OLD);
-	await roll.assertVersion(m2, OLD_PROTOCOL);
-	await roll.switchTo(m2, OLD);
-	await roll.switchTo(m3, OLD);
+	await roll.changeTenant(m3);
+	await roll.switchTo(m1, LAST_RELEASE);
+	await roll.changeTenant(m2);
+	await roll.switchTo(m2, LAST_RELEASE);
+	await roll.assertCompressed();
+	await roll.switchTo(m3, LAST_RELEASE);
+}
+
+/** The peers and the writers use TLS with certificates. The test's own requests use a second, plaintext client URL. */
+function startMembers(pki: TestPki, { flags, wrap }: ClusterOptions): Promise<{ cluster: Cluster; secureUrls: readonly string[] }> {
+	return withFreshPorts(async () => {
+		const directory = makeTempDirectory('rolling');
+		const all = (await makeAddresses(['m1', 'm2', 'm3'], directory)).map((each) => ({ ...each, peerUrl: toHttps(each.peerUrl) }));
+		const secureUrls = (await freePorts(all.length)).map((port) => `https://127.0.0.1:${port}`);
+		const security = securityFlags(await pki.issue('member'), pki.ca);
+		const members = all.map((each, i) => {
+			const own = { ...flags, ...security, 'listen-client-urls': `${each.clientUrl},${secureUrls[i]}` };
+			return new Member(clusterSpec(each, { flags: own, wrap }, formatInitialCluster(all)), each);
+		});
+		const cluster = new Cluster(members, {}, directory);
+		await cluster.startAll().catch(async (error) => {
+			await cluster.destroy();
+			throw error;
+		});
+		return { cluster, secureUrls };
+	});
 }
 
 /** Maintenance.Hash covers members, users and alarms in addition to the keys. */
@@ -103,11 +144,14 @@ async function assertEqualFullHashes({ members }: Cluster): Promise<void> {
 }
 
 for (const placement of PLACEMENTS) {
-	test(`compat: rolling: forward from ${OLD} and back under load, nothing is lost and no member exits ${placement}`.trim(), async () => {
-		const installations = await Installations.of({ m1: OLD, m2: OLD, m3: OLD });
-		await withCluster(3, { flags: { ...FLAGS, ...(placement === '' ? {} : { placement }) }, wrap: installations.wrap }, async (cluster) => {
-			const { members } = cluster;
-			const workload = new PutWorkload({ endpoints: members.map(({ clientUrl }) => clientUrl), writers: 8, valueBytes: 64, isPaced: true });
+	test(`compat: rolling: forward from ${LAST_RELEASE} and back under load, nothing is lost and no member exits ${placement}`.trim(), async () => {
+		const installations = await Installations.of({ m1: LAST_RELEASE, m2: LAST_RELEASE, m3: LAST_RELEASE });
+		const pki = await TestPki.make();
+		const tls = pki.clientTls(await pki.issue('writer'));
+		const flags = { ...FLAGS, ...(placement === '' ? {} : { placement }) };
+		const { cluster, secureUrls } = await startMembers(pki, { flags, wrap: installations.wrap });
+		await runOnCluster(cluster, async ({ members }) => {
+			const workload = new PutWorkload({ endpoints: secureUrls, tls, writers: 8, valueBytes: VALUE_BYTES, isPaced: true });
 			const roll = new Roll(cluster, installations, workload);
 			workload.start();
 			for (let round = 0; round < ROUNDS; round++) {
@@ -119,11 +163,12 @@ for (const placement of PLACEMENTS) {
 			await cluster.assertEqualStores();
 			await assertEqualFullHashes(cluster);
 			await roll.assertTenants();
+			await roll.assertCompressed();
 			for (const member of members) {
 				assert.deepEqual(await workload.missingAt(member.client), [], `acknowledged puts missing on ${member.name}`);
 				assert.deepEqual(await member.client.errors(), [], `alarms at ${member.name}`);
 				assert.deepEqual(
-					member.lines.filter((line) => /"level":"fatal"|applied as nothing|applied as a no-op|alarm raised/.test(line)),
+					member.lines.filter((line) => /"level":"fatal"|applied as a no-op|alarm raised|decompress/.test(line)),
 					[],
 				);
 			}

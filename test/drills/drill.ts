@@ -35,7 +35,6 @@ export class Drill {
 		await this.operator.until('a client to hold the lock', () => this.clients.lock.grants > 0);
 		for (const step of steps) {
 			await checkStores(this);
-			this.site.narrowLinks();
 			const accidents = step.accidents.map(({ accident, when }) => `${accident.name} ${when}`);
 			this.site.report.comment(`STEP ${step.procedure.name}, with ${accidents.join(', ')}`);
 			await this.faults.runStep(step);

@@ -5,11 +5,12 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { isFullForm } from '../support/full-form.ts';
+import { LAST_RELEASE } from '../support/members/releases.ts';
 import { run } from '../support/processes/run.ts';
 import { testSeed } from '../support/seed.ts';
 import { CANDIDATES, mostNovelSeed, PAIRS } from './coverage.ts';
 import { drawPlan } from './plan.ts';
-import { PREVIOUS, TESTED, treeOf } from './site/sandbox.ts';
+import { treeOf } from './site/sandbox.ts';
 
 /** Together, they draw every accident, and cheap procedures. Choose them again when a new action changes the draws. */
 const FIXED_SEEDS = [264_079, 339_728, 493_988];
@@ -40,7 +41,7 @@ async function drill(seed) {
 	if (code !== 0) {
 		mkdirSync(folder, { recursive: true });
 		writeFileSync(`${folder}/commands.txt`, stdout + stderr);
-		assert.fail(`${stdout}${stderr}To repeat it: RELEASE=${TESTED} SEED=${seed} npm run prove -- drills`);
+		assert.fail(`${stdout}${stderr}To repeat it: SEED=${seed} npm run prove -- drills`);
 	}
 	for (const pair of /^met: (.*)$/m.exec(stdout)[1].split(' ')) {
 		met.add(pair);
@@ -48,7 +49,7 @@ async function drill(seed) {
 }
 
 test("drills: the manual's procedures keep the guarantees during accidents", { concurrency: JOBS }, async (t) => {
-	await Promise.all([TESTED, PREVIOUS].map(treeOf));
+	await treeOf(LAST_RELEASE);
 	const remaining = seeds();
 	const job = async () => {
 		for (const seed of remaining) {

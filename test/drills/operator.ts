@@ -75,20 +75,12 @@ export class Operator {
 			return await eventually(attempt, { what, withinMs: BLOCKED_MS, everyMs: POLL_MS });
 		} catch {
 			await this.#drill.faults.endAll();
-			const calmSince = performance.now();
 			const attemptWithoutFaults = async () => {
 				// An attempt can start a member, during which another accident can happen.
 				await this.#drill.faults.endAll();
-				await this.#maybeWidenLinks(calmSince);
 				return attempt();
 			};
 			return eventually(attemptWithoutFaults, { what, withinMs: WITHIN_MS, everyMs: POLL_MS });
-		}
-	}
-
-	async #maybeWidenLinks(calmSince: number): Promise<void> {
-		if (performance.now() > calmSince + BLOCKED_MS) {
-			await this.#drill.site.maybeWidenLinks();
 		}
 	}
 
@@ -122,7 +114,6 @@ export class Operator {
 			}
 			await this.#drill.faults.endAll();
 			calmSince ??= performance.now();
-			await this.#maybeWidenLinks(calmSince);
 			if (performance.now() > calmSince + WITHIN_MS / 2) {
 				throw new Error(`a command keeps failing without any fault: ${command}\n${attempt.output}`);
 			}

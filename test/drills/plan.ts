@@ -18,7 +18,7 @@ export interface Shape {
 	readonly hasTightQuota: boolean;
 	readonly diskMegabytes: number;
 	readonly dataMegabytes: number;
-	/** If true, some members start with the previous release. */
+	/** If true, some members start with the last release. */
 	readonly startsMixed: boolean;
 	readonly startsAsEtcd: boolean;
 	readonly pace: 'idle' | 'trickling' | 'busy';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { fetchMetrics, figure } from '../support/clients/metrics-text.ts';
 import { eventually } from '../support/eventually.ts';
-import { RELEASE, type Server, type Servers } from './servers.ts';
+import type { Server, Servers } from './servers.ts';
 
 const POOLS = ['input', 'output'];
 
@@ -19,9 +19,6 @@ export function awaitEmptyPools(servers: Servers): Promise<readonly string[]> {
 
 async function checkEmptyPools({ member, metricsUrl }: Server): Promise<string> {
 	const metrics = await fetchMetrics(metricsUrl);
-	if (RELEASE !== 'current' && !metrics.has('quorate_memory_pool_limit_bytes')) {
-		return 'this release has no pools';
-	}
 	for (const pool of POOLS) {
 		assert.ok(figure(metrics, 'quorate_memory_pool_limit_bytes', { pool }) > 0, `the ${pool} pool has no limit`);
 		for (const name of ['quorate_memory_pool_used_bytes', 'quorate_memory_pool_waiters']) {

@@ -1,6 +1,7 @@
 /** Upgrades, rollbacks and restarts of the chart keep the quorum. */
 import assert from 'node:assert/strict';
 import { Cluster, inSteps, programs, until } from './cluster.ts';
+import { RELEASED_TAG } from './programs.ts';
 import { PLACEMENT, printed, Release, UPGRADE } from './release.ts';
 
 const [TO_NEW = '', BACK = ''] = printed('helm rollback').split('\n');
@@ -33,29 +34,15 @@ inSteps('chart upgrades', cluster, (step) => {
 			assert.equal(await release.countOutages(run), 0);
 		});
 
-	step('the release c930bd53 is installed', async () => {
+	step('the last release is installed', async () => {
 		await release.createCluster([...programs.images.quorate, ...programs.images.released]);
 		await cluster.shell(`helm install quorate ${programs.releasedChart} --wait ${PLACEMENT}`);
 	});
 
-	step('as a control, a restart of that release loses the quorum while a pod is down', async () => {
-		await breakFirstPod();
-		const restart = () => cluster.shell('kubectl delete pod quorate-2; kubectl wait pod quorate-2 --for create --for condition=Ready --timeout 3m');
-		assert.notEqual(await release.countOutages(restart), 0);
-	});
-
-	step('its upgrade is refused while a pod is down, and together with scaling', async () => {
-		await until('two ready pods', async () => (await cluster.get('statefulset quorate')).status.readyReplicas === 2);
-		await assert.rejects(cluster.shell(TO_NEW), /only 2 of 3 pods are ready/);
-		await cluster.shell('kubectl delete pod quorate-0');
-		await release.settle();
-		await assert.rejects(cluster.shell(`${TO_NEW} --set replicaCount=1`), /scale in a second upgrade/);
-	});
-
-	keepsQuorum('from c930bd53 to this release', () => cluster.shell(TO_NEW));
-	step('the pods run the new image', async () => assert.notDeepEqual(await imagesOfPods(), ['quorate:0.2.0']));
-	keepsQuorum('back to c930bd53', () => cluster.shell(BACK));
-	step('the pods run the old image', async () => assert.deepEqual(await imagesOfPods(), ['quorate:0.2.0']));
+	keepsQuorum('from the last release to this release', () => cluster.shell(TO_NEW));
+	step('the pods run the new image', async () => assert.notDeepEqual(await imagesOfPods(), [`quorate:${RELEASED_TAG}`]));
+	keepsQuorum('back to the last release', () => cluster.shell(BACK));
+	step('the pods run the old image', async () => assert.deepEqual(await imagesOfPods(), [`quorate:${RELEASED_TAG}`]));
 	keepsQuorum('to this release again', () => cluster.shell(TO_NEW));
 	keepsQuorum('an upgrade while a pod is down', upgradeWithBrokenPod);
 	keepsQuorum('scaling up during a restart', () => cluster.shell(printed('kubectl rollout restart')), 5);

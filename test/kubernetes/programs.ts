@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { installCoreDns, installHelm, installKubectl, installKubernetes } from '../runner/setup.ts';
 import { buildEtcd, buildEtcdctl, buildRestoreTool } from '../support/from-etcd/etcd-from-go.ts';
+import { LAST_RELEASE } from '../support/members/releases.ts';
 
 export const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 export const PAUSE_IMAGE = 'registry.k8s.io/pause:3.10.1';
@@ -24,6 +25,10 @@ const DEBIAN_PACKAGES = [
 /** `kubeadm upgrade` runs `/pause -v` as a health check. */
 const PAUSE_SOURCE =
 	'#include <signal.h>\n#include <unistd.h>\nint main(int argc, char **argv) { signal(SIGTERM, _exit); while (argc == 1) pause(); }';
+/** Until the next release, this checkout has the last release's version. The last release gets another one, so that the images' tags differ. */
+export const RELEASED_TAG = '0.0.1';
+const RENUMBER = `sed -i -E 's/^(\\s*"version": "|version: "?|appVersion: "?|export const QUORATE_VERSION = .)[0-9.]+/\\1${RELEASED_TAG}/' package.json src/base/version.ts config/helm/*/Chart.yaml
+	git -c user.name=test -c user.email=test@localhost commit -qam renumber`;
 
 export interface Programs {
 	/** The unpacked Debian packages. They are not installed, so no service starts on the machine. */
@@ -31,7 +36,7 @@ export interface Programs {
 	readonly path: string;
 	/** The archives of images. */
 	readonly images: Readonly<Record<'pause' | 'dns' | 'controlPlane' | 'etcd' | 'quorate' | 'dropIn' | 'released', readonly string[]>>;
-	/** The chart of the release c930bd53. */
+	/** The chart of the last release. */
 	readonly releasedChart: string;
 }
 
@@ -55,7 +60,7 @@ export async function installPrograms(): Promise<Programs> {
 			VERSIONS.map((version) => `registry.k8s.io/${name}:${version}`),
 		),
 	);
-	const [current, released] = [packageCommit('HEAD'), packageCommit('c930bd53')];
+	const [current, released] = [packageCommit('HEAD'), packageCommit(LAST_RELEASE, RENUMBER)];
 	return {
 		packages: cached(`debian-${digestOf(DEBIAN_PACKAGES)}`, (folder) =>
 			shell(`apt-get download ${DEBIAN_PACKAGES}; for file in *.deb; do dpkg-deb -x $file .; done; rm *.deb`, folder),
@@ -75,10 +80,11 @@ export async function installPrograms(): Promise<Programs> {
 }
 
 /** Builds the images of a commit with that commit's own `npm run package`, which accepts only the dependencies that the commit pins. */
-function packageCommit(commit: string): string {
+function packageCommit(commit: string, preparation = ''): string {
 	const sources = shell('git rev-parse "$0:src" "$0:workers" "$0:package.json"', ROOT, commit);
-	return cached(`images-${digestOf(sources)}`, (folder) => {
+	return cached(`images-${digestOf(sources + preparation)}`, (folder) => {
 		const script = `git clone -q --shared "$0" clone; cd clone; git checkout -q $(git -C "$0" rev-parse ${commit})
+			${preparation}
 			npm ci --ignore-scripts
 			npm run package -- --arch ${process.arch} --only image
 			mv packages/*.tar ..; mv config/helm/quorate ../chart; cd ..; rm -rf clone`;

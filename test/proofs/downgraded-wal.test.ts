@@ -1,6 +1,6 @@
 /**
- * Checks that an earlier release opens a WAL that this build has written. The WAL ends in a reused segment, where the zeros that pad the last write
- * are followed by the records of the segment's previous use. RELEASE names the release (default: the last one).
+ * Checks that the last release opens a WAL that this build has written. The WAL ends in a reused segment, where the zeros that pad the last write
+ * are followed by the records of the segment's previous use.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -12,9 +12,8 @@ import { segmentsIn } from '../../src/storage/wal/files/location.ts';
 import { RECORD_HEADER_BYTES } from '../../src/storage/wal/segments/record.ts';
 import { withCluster } from '../support/members/cluster.ts';
 import type { Member } from '../support/members/member.ts';
-import { Installations, LAST_RELEASE, type Release } from '../support/members/releases.ts';
+import { Installations, LAST_RELEASE } from '../support/members/releases.ts';
 
-const OLD = (process.env['RELEASE'] ?? LAST_RELEASE) as Release;
 /** A short log makes segments obsolete, and therefore reusable, early. */
 const FLAGS = { 'snapshot-count': '100', 'snapshot-catchup-entries': '100' };
 const LARGE_VALUE_BYTES = 2 ** 20;
@@ -59,13 +58,13 @@ async function writeSmallValues({ client }: Member, prefix: string, written: Map
 }
 
 for (const ending of ['stop', 'kill'] as const) {
-	test(`compat: WAL: after a ${ending} in a reused segment, ${OLD} has every write of this build, and the reverse`, async () => {
+	test(`compat: WAL: after a ${ending} in a reused segment, ${LAST_RELEASE} has every write of this build, and the reverse`, async () => {
 		const installations = await Installations.of({ m1: 'current' });
 		await withCluster(1, { flags: FLAGS, wrap: installations.wrap }, async (cluster) => {
 			const [member] = cluster.members as [Member];
 			const written = new Map<string, string>();
 			await writeUntilSegmentIsReused(member);
-			for (const next of [OLD, 'current', OLD] as const) {
+			for (const next of [LAST_RELEASE, 'current', LAST_RELEASE] as const) {
 				await writeSmallValues(member, String(written.size), written);
 				const { hash } = await member.client.hashKv();
 				await member[ending]();

@@ -13,7 +13,7 @@ import { Cluster } from '../support/members/cluster.ts';
 import { quorateDoctor } from '../support/members/doctor.ts';
 import { lastEntryOf, untilLogCompacted } from '../support/members/log-start.ts';
 import { clusterSpec, formatInitialCluster, Member, type MemberAddresses, makeAddresses, quorateCommand } from '../support/members/member.ts';
-import { makeLeader, releaseCommand } from '../support/members/releases.ts';
+import { LAST_RELEASE, makeLeader, releaseCommand } from '../support/members/releases.ts';
 import { endMembers, securityFlags, toHttps } from '../support/members/secure-members.ts';
 import { freePort } from '../support/network/free-ports.ts';
 import { Relay } from '../support/network/relay.ts';
@@ -48,7 +48,7 @@ async function startThree(t: TestContext, servers: Three<Server>, { hasTls = fal
 			const isReady = (line: string): boolean => line.includes('serving client traffic');
 			spec = { ...spec, command: await buildEtcd(), args: args.filter((arg) => !/^--(placement|api-lanes)=/.test(arg)), isReady };
 		} else if (server === 'earlier') {
-			const release = await releaseCommand('6b736ae3');
+			const release = await releaseCommand(LAST_RELEASE);
 			spec = { ...spec, command: release.command, args: [...release.args, ...args] };
 		}
 		const member = new Member(spec, own);

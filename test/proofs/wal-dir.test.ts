@@ -1,4 +1,4 @@
-/** Tests --wal-dir on an ext4 file system of its own: moves that are killed at every step, earlier releases, and a missing, full or frozen disk. */
+/** Tests --wal-dir on an ext4 file system of its own: moves that are killed at every step, the last release, and a missing, full or frozen disk. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -8,10 +8,9 @@ import { dumpMember, Samples } from '../compat/samples.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { eventually } from '../support/eventually.ts';
 import type { Member } from '../support/members/member.ts';
-import { digestDirectory } from '../support/storage/directory-digest.ts';
 import { DiskFaults } from '../support/storage/disk-faults.ts';
 import { LoopDisk } from '../support/storage/loop-disk.ts';
-import { assertRefused, attemptStart, type Directories, moveWal, startRelease, startWith } from '../support/storage/wal-dir.ts';
+import { assertRefused, attemptStart, type Directories, moveWal, startLastRelease, startWith } from '../support/storage/wal-dir.ts';
 
 const STEPS_MAX = 100;
 const samples = new Samples('97e76144');
@@ -59,28 +58,25 @@ test('wal-dir: a new member keeps its writes across a kill, refuses to start wit
 	rmSync(join(disk.path, 'quorate.wal'), { recursive: true });
 });
 
-for (const release of ['97e76144', '9ac9c4e'] as const) {
-	test(`wal-dir: ${release} refuses a data directory whose WAL has moved, and serves it after the way back`, async () => {
-		const own = new Samples(release);
+for (const commit of ['97e76144', '9ac9c4e'] as const) {
+	test(`wal-dir: the last release serves a sample of ${commit} whose WAL has moved, and again after the way back`, async () => {
+		const own = new Samples(commit);
 		const directories = { ...newDirectories(), dataDir: await own.unpack('killed') };
 		const member = await startWith(directories);
 		assert.deepEqual(await dumpMember(member), own.lines('killed.expected'));
 		await member.client.put('after', 'the move');
 		await member.kill();
-		const before = digestDirectory(directories.walDir);
-		const error = await attemptStart(startRelease(release, directories.dataDir), (started) => started.kill());
-		assert.match(error?.message ?? 'it started', /EEXIST.*journal/);
-		console.log(`figure: ${release} exits with code ${error?.ended.code}`);
-		assert.equal(digestDirectory(directories.walDir), before);
-		await (await startWith({ ...directories, walDir: directories.dataDir })).stop();
-		const old = await startRelease(release, directories.dataDir);
-		assert.equal(await old.client.get('after'), 'the move');
-		await old.kill();
+		for (const walDir of [directories.walDir, directories.dataDir]) {
+			await (await startWith({ ...directories, walDir })).stop();
+			const old = await startLastRelease({ ...directories, walDir });
+			assert.equal(await old.client.get('after'), 'the move');
+			await old.kill();
+		}
 	});
 }
 
 for (const move of ['to the WAL disk', 'to another WAL directory', 'back'] as const) {
-	test(`wal-dir: a member of 97e76144 has all its data after kill -9 at every step of the move ${move}`, async () => {
+	test(`wal-dir: a sample of 97e76144 has all its data after kill -9 at every step of the move ${move}`, async () => {
 		const faults = new DiskFaults('/');
 		let served = 0;
 		for (let step = 0; ; step++) {
@@ -94,16 +90,16 @@ for (const move of ['to the WAL disk', 'to another WAL directory', 'back'] as co
 			faults.begin({ kind: 'kill_before', calls: ['flush', 'rename'], skip: step });
 			const killed = await attemptStart(startWith(directories, { env: faults.environment }), (member) => member.kill());
 			assert.equal(killed?.ended.signal, 'SIGKILL', killed?.message);
-			// An operator may downgrade at this point. If the earlier release serves, its writes must survive too.
-			const refused = await attemptStart(startRelease('97e76144', first.dataDir), async (old) => {
-				assert.deepEqual(await dumpMember(old), samples.lines('killed.expected'), `97e76144 after step ${step}`);
-				await old.client.put('by', 'the earlier release');
+			// An operator may downgrade at this point. If the last release serves, its writes must survive too.
+			const refused = await attemptStart(startLastRelease({ ...first, walDir: '' }), async (old) => {
+				assert.deepEqual(await dumpMember(old), samples.lines('killed.expected'), `the last release after step ${step}`);
+				await old.client.put('by', 'the last release');
 				await old.kill();
 			});
 			const member = await startWith(directories);
 			if (refused === null) {
 				served++;
-				assert.equal(await member.client.get('by'), 'the earlier release', `step ${step}`);
+				assert.equal(await member.client.get('by'), 'the last release', `step ${step}`);
 			} else {
 				assert.deepEqual(await dumpMember(member), samples.lines('killed.expected'), `step ${step}`);
 			}
@@ -118,7 +114,7 @@ for (const move of ['to the WAL disk', 'to another WAL directory', 'back'] as co
 			}
 			// The member logs this line after the WAL is in place.
 			if (killed.message.includes('"msg":"starting"')) {
-				console.log(`figure: ${move}: killed at ${step + 1} steps; 97e76144 then served after ${served} and refused after the others`);
+				console.log(`figure: ${move}: killed at ${step + 1} steps; the last release then served after ${served} and refused after the others`);
 				break;
 			}
 		}

@@ -11,13 +11,11 @@ import { randomBytes } from 'node:crypto';
 import { globSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { EXIT_CODES } from '../../../src/base/exit-codes.ts';
 import { getOrInsert } from '../../../src/base/get-or-insert.ts';
 import { EtcdCaller } from '../../support/clients/etcd-caller.ts';
 import { eventually } from '../../support/eventually.ts';
 import { fullTest } from '../../support/full-form.ts';
 import { type Member, quorateCommand, startMember } from '../../support/members/member.ts';
-import { Installations } from '../../support/members/releases.ts';
 import { LoopDisk } from '../../support/storage/loop-disk.ts';
 
 const MIB = 2 ** 20;
@@ -57,13 +55,13 @@ async function buildTemplate(keys: number): Promise<string> {
 	return member.dataDir;
 }
 
-async function startStore(t: TestContext, megabytes: number, options = {}): Promise<Store> {
+async function startStore(t: TestContext, megabytes: number): Promise<Store> {
 	const keys = KEYS_PER_MEGABYTE * megabytes;
 	const template = await getOrInsert(templates, keys, () => buildTemplate(keys));
 	const disk = new LoopDisk('2G');
 	t.after(() => disk.close());
 	execFileSync('cp', ['-a', '--sparse=never', template, join(disk.path, 'm1')]);
-	const member = await startMember({ ...options, dataDir: join(disk.path, 'm1') });
+	const member = await startMember({ dataDir: join(disk.path, 'm1') });
 	const caller = new EtcdCaller(member.clientUrl, null);
 	t.after(async () => {
 		caller.close();
@@ -158,23 +156,5 @@ for (const megabytes of STORE_MEGABYTES) {
 		assert.equal(await count(store), keys, 'leases expired before the disk was full');
 		await eventually(async () => (await count(store)) === keys - leases * TXN_KEYS, { what: 'the expiry', withinMs: 60_000 });
 		report(store, `${size}, after ${leases} leases expired`);
-	});
-
-	fullTest(`storage: little space: ${size}: a compaction on which release 0.7.0 keeps exiting finishes`, async (t) => {
-		const installations = await Installations.of({ m1: '052b9a85' });
-		const store = await startStore(t, megabytes, { wrap: installations.wrap });
-		const { member } = store;
-		await leaveFree(store, free);
-		await assert.rejects(compact(store, true));
-		assert.equal((await member.ended).code, EXIT_CODES.disk_full);
-		// It may exit before or after it is ready.
-		await member.start().catch(() => {});
-		await eventually(async () => !member.isRunning, { what: 'the second exit', withinMs: 60_000 });
-		assert.equal((await member.ended).code, EXIT_CODES.disk_full);
-		await installations.install('m1', 'current');
-		await member.start();
-		await finishSweep(store);
-		assert.equal(await count(store), store.keys - 1);
-		report(store, `${size}, after the crash loop of 0.7.0`);
 	});
 }

@@ -1,5 +1,4 @@
 /** A running member's machine is cloned. The clone's service stays enabled for the rest of the drill. */
-import { isLegacy, TESTED } from '../site/sandbox.ts';
 import { canDetectClones, copyData, newTwin, startStray } from '../tasks/directories.ts';
 
 export const accident = {
@@ -12,10 +11,7 @@ export const accident = {
 		await original.service.whilePaused(() => copyData(drill, original, clone));
 		await drill.operator.untilServing([original]);
 		await startStray(drill, clone);
-		// The clones of legacy releases wait, and the later steps show what comes of that.
-		if (!isLegacy(TESTED)) {
-			await drill.operator.until('the clone to exit', () => !clone.service.isRunning);
-		}
+		await drill.operator.until('the clone to exit', () => !clone.service.isRunning);
 		return true;
 	},
 };

@@ -1,21 +1,20 @@
 /** Another program fills a member's disk, entirely or nearly. The remedy is the one for exit code 11: free some space, and restart. */
 
 import { delay } from '../../support/eventually.ts';
-import { hasExcusedFaults } from '../site/sandbox.ts';
 
 const DISK_FULL = 11;
 /** A member that has just met the full disk may still be exiting. */
 const EXIT_MS = 2_000;
 
 export const accident = {
-	async strike({ site, dice, faults }, { machine, service, walDir, program, release }) {
+	async strike({ site, dice, faults }, { machine, service, walDir, program }) {
 		if (program === 'etcd') {
 			return false;
 		}
 		const disk = walDir === '/mnt/wal' && dice.oneIn(3) ? machine.walDisk : machine.dataDisk;
 		const megabytes = dice.pick([0, 15, 15, 30]);
 		site.report.comment(`${disk.path} is filled until ${megabytes} MiB are free`);
-		if (megabytes === 0 || hasExcusedFaults({ release }) || faults.procedure.freesSpace !== true) {
+		if (megabytes === 0 || faults.procedure.freesSpace !== true) {
 			service.explainedCodes.add(DISK_FULL);
 		}
 		disk.fillUpTo(megabytes * 2 ** 20);

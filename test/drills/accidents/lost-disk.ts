@@ -1,6 +1,5 @@
 /** One member is down and misses writes. All machines then lose power, another member loses its disks, and the machines boot in any order. */
 import { page } from '../site/manual.ts';
-import { TESTED } from '../site/sandbox.ts';
 import { moveAside } from '../tasks/directories.ts';
 import { joinWith } from '../tasks/join.ts';
 
@@ -12,7 +11,7 @@ export const accident = {
 	async strike(drill, victim) {
 		const { site, dice, operator, clients, faults } = drill;
 		const isSoleFounder = victim.joinCommand === null && !victim.clusterFlags.includes(',');
-		if (site.members.length < 3 || !site.members.includes(victim) || victim.release !== TESTED || isSoleFounder) {
+		if (site.members.length < 3 || !site.members.includes(victim) || victim.release !== 'current' || isSoleFounder) {
 			return false;
 		}
 		await faults.endAll();

@@ -1,6 +1,5 @@
 /** All members lose their disks, and are started again with their usual flags. They must not found an empty cluster beside the backups. */
 import { page } from '../site/manual.ts';
-import { TESTED } from '../site/sandbox.ts';
 import { backUpNow } from '../tasks/backup.ts';
 import { moveAside } from '../tasks/directories.ts';
 import { restoreAll } from '../tasks/restore.ts';
@@ -12,7 +11,7 @@ export const accident = {
 	async strike(drill) {
 		const { site, operator, clients, faults } = drill;
 		// Other flags would found a cluster with another ID, which has no backups.
-		const isFounder = ({ joinCommand, clusterFlags, release }) => joinCommand === null && clusterFlags === site.clusterFlag && release === TESTED;
+		const isFounder = ({ joinCommand, clusterFlags, release }) => joinCommand === null && clusterFlags === site.clusterFlag && release === 'current';
 		if (!site.shape.hasBackups || !site.members.every(isFounder) || faults.needs('oldSite')) {
 			return false;
 		}

@@ -1,13 +1,12 @@
 /** etcd's service starts again on a directory that quorate has taken over. It must exit instead of serving the old data. */
 import { existsSync } from 'node:fs';
-import { TESTED } from '../site/sandbox.ts';
 
 const ETCD_FAILED = 1;
 
 export const accident = {
 	comesAfter: true,
 	async strike({ site, operator, faults }) {
-		const wasTakenOver = ({ machine, dataDir, release }) => release === TESTED && existsSync(machine.remotePath(`${dataDir}/member/snap/db`));
+		const wasTakenOver = ({ machine, dataDir, release }) => release === 'current' && existsSync(machine.remotePath(`${dataDir}/member/snap/db`));
 		const server = site.members.find(wasTakenOver);
 		if (server === undefined) {
 			return false;

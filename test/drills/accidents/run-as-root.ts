@@ -1,10 +1,7 @@
 /** The operator runs a member by hand as root for a while, and then returns to the service's user. */
-import { page } from '../site/manual.ts';
-import { isLegacy, TESTED } from '../site/sandbox.ts';
 
 export const accident = {
-	async strike({ faults, operator }, server) {
-		const { service, program, release } = server;
+	async strike({ faults }, { service, program }) {
 		if (program === 'etcd') {
 			return false;
 		}
@@ -16,13 +13,7 @@ export const accident = {
 			}
 		};
 		await runAs('root');
-		faults.keep(4, async () => {
-			await runAs('quorate');
-			// Legacy releases leave their backups to root, and their pages have no remedy.
-			if (!isLegacy(TESTED) && [release, server.release].some(isLegacy)) {
-				await operator.run(page('backups.md').inline('chown'));
-			}
-		});
+		faults.keep(4, () => runAs('quorate'));
 		return true;
 	},
 };

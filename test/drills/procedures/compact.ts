@@ -3,7 +3,6 @@ import { delay } from '../../support/eventually.ts';
 import { assertEqualHashes, readHashes } from '../checks.ts';
 import { DELETED_PREFIX } from '../clients/bulk-data.ts';
 import { commandsOf, page } from '../site/manual.ts';
-import { hasExcusedFaults } from '../site/sandbox.ts';
 
 /** Keeps the faults in place while the members free the space. */
 const SWEEP_MS = 5_000;
@@ -24,7 +23,7 @@ export const procedure = {
 		});
 		const compacted = /compacted revision (\d+)/.exec(output)?.[1];
 		await delay(SWEEP_MS);
-		if (isPhysical && compacted !== undefined && !site.members.some(hasExcusedFaults)) {
+		if (isPhysical && compacted !== undefined) {
 			await operator.untilServing(site.members);
 			// After a later compaction, the revision has no hash.
 			const unlessCompacted = (error) => (/has been compacted/.test(error.message) ? [] : Promise.reject(error));

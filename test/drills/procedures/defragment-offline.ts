@@ -8,7 +8,7 @@ export const procedure = {
 	async run({ site, operator, dice }) {
 		const server = dice.pick(site.members);
 		await server.service.stop();
-		await operator.perform(page('../reference/etcd-commands.md').block('etcdutl defrag').replace('default.etcd', server.dataDir), { on: server });
+		await operator.perform(page('../reference/ctl.md', 'etcdutl').block('etcdutl defrag').replace('default.etcd', server.dataDir), { on: server });
 		await operator.start([server]);
 	},
 };

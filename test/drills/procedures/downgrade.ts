@@ -1,5 +1,5 @@
-/** Installs the previous release on one member at a time. */
-import { PREVIOUS } from '../site/sandbox.ts';
+/** Installs the last release on one member at a time. */
+import { LAST_RELEASE } from '../../support/members/releases.ts';
 import { rollingRestart } from '../tasks/rolling.ts';
 
 export const procedure = {
@@ -7,7 +7,7 @@ export const procedure = {
 	restarts: 2,
 	async run(drill) {
 		await rollingRestart(drill, (server) => {
-			server.release = PREVIOUS;
+			server.release = LAST_RELEASE;
 		});
 	},
 };

@@ -13,7 +13,7 @@ export const procedure = {
 		const { site, operator, dice } = drill;
 		const old = dice.pick(site.members);
 		const moved = await newTwin(drill, old);
-		const updatesFirst = site.members.length === 1 || site.members.some(({ release }) => release === '6b736ae3') || dice.oneIn(2);
+		const updatesFirst = site.members.length === 1 || dice.oneIn(2);
 		const alreadyDone = /Peer URLs already exists/;
 		if (updatesFirst) {
 			await operator.perform(

@@ -6,7 +6,7 @@ export const procedure = {
 	commands: 0,
 	restarts: 2,
 	async run(drill) {
-		const [, walDisk] = /--wal-dir (\S+)/.exec(page('wal-dir.md').block('--wal-dir'));
+		const [, walDisk] = /--wal-dir (\S+)/.exec(page('disks.md', 'The WAL on its own disk').block('--wal-dir'));
 		await rollingRestart(drill, (server) => {
 			server.walDir = server.walDir === walDisk ? server.dataDir : walDisk;
 		});

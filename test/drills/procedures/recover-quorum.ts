@@ -5,7 +5,6 @@ import { eventually } from '../../support/eventually.ts';
 import type { Drill } from '../drill.ts';
 import { BLOCKED_MS } from '../operator.ts';
 import { page } from '../site/manual.ts';
-import { isLegacy, TESTED } from '../site/sandbox.ts';
 import type { Server } from '../site/server.ts';
 import { forNewcomer, joinWith } from '../tasks/join.ts';
 
@@ -34,10 +33,6 @@ export const procedure = {
 		clients.acceptLossAfter(complete);
 		const printed = await operator.perform(`echo y | ${recover}`, { on: first });
 		site.report.comment(printed);
-		// Legacy releases continue their log archive across the recovery.
-		if (!isLegacy(TESTED) && site.shape.hasBackups && site.members.some(({ release }) => isLegacy(release))) {
-			await operator.run(page('upgrades.md').inline('moments/keeper'));
-		}
 		for (const other of others) {
 			await operator.changeFiles(other, `rm -rf ${other.dataDir}; cp -a ${copyOf(other)} ${other.dataDir}`);
 		}

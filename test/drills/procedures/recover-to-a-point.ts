@@ -1,7 +1,6 @@
 /** Undoes the deletion of a key with a point-in-time recovery. */
 import assert from 'node:assert/strict';
 import { commandsOf, page } from '../site/manual.ts';
-import { isLegacy, TESTED } from '../site/sandbox.ts';
 import { restoreAll } from '../tasks/restore.ts';
 
 export const procedure = {
@@ -22,7 +21,7 @@ export const procedure = {
 		const toRevision = (printed: string): string => printed.replace(/--at \S+/, `--at-revision ${revision}`);
 		// This fails until the revision has been archived.
 		await operator.run(`rm -rf then.quorate; ${toRevision(commandsOf(backups.block('then.quorate'))[0])}`);
-		await restoreAll(drill, toRevision(backups.block('--at 2')), revision, isLegacy(TESTED) ? [] : [backups.inline('v2-*')]);
+		await restoreAll(drill, toRevision(backups.block('--at 2')), revision, [backups.inline('v2-*')]);
 		assert.deepEqual(await operator.until('a read', async () => [await client.get('/app/color')]), ['blue']);
 	},
 };

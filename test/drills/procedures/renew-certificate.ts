@@ -16,11 +16,11 @@ export const procedure = {
 		const name = server.joinCommand === null ? server.machine.host : server.name;
 		const serialOf = (): string => new X509Certificate(site.tlsOf(name).cert).serialNumber;
 		const former = serialOf();
-		await operator.perform(commandsOf(page('certificates.md').block('pki renew'))[0].replace('m1', name));
+		await operator.perform(commandsOf(page('security.md', 'Manage certificates').block('pki renew'))[0].replace('m1', name));
 		assert.notEqual(serialOf(), former);
 		await (server.joinCommand === null
 			? installCertificates(drill, server)
-			: copyToJoined(drill, server, page('joined-members.md').block('member.crt')));
+			: copyToJoined(drill, server, page('cluster.md', 'Members that joined with a token').block('member.crt')));
 		await operator.until('the new certificate', async () => {
 			const socket = connect({ host: server.machine.network.address, port: 2379, ...site.tlsOf('root') });
 			await once(socket, 'secureConnect');

@@ -24,7 +24,7 @@ export const procedure = {
 			`rm -rf ${copy}; cp -a ${source.dataDir} ${copy}; if [ -e /mnt/wal/quorate.wal ]; then cp -a /mnt/wal/quorate.wal ${copy}; fi`,
 			{ on: source },
 		);
-		const restore = page('../reference/etcd-commands.md').inline('snapshot restore SOURCE').replace('SOURCE', `${copy}/member/snap/db`);
+		const restore = page('../reference/ctl.md', 'etcdutl').inline('snapshot restore SOURCE').replace('SOURCE', `${copy}/member/snap/db`);
 		await restoreAll(
 			drill,
 			page('recovery.md').block('quorate import FILE').replace('import FILE', `etcdutl ${restore} --skip-hash-check`),

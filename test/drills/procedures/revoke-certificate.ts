@@ -12,11 +12,13 @@ export const procedure = {
 		await operator.run('etcdctl user add former --no-password', { alreadyDone: /already exists/ });
 		await operator.run('etcdctl user grant-role former app');
 		await operator.until('the user to get in', () => clients.getsIn(site.members[0].clientUrl, 'former'));
-		await operator.perform(commandsOf(page('certificates.md').block('pki revoke'))[1].replace('app', 'former'), { alreadyDone: /already revoked/ });
+		await operator.perform(commandsOf(page('security.md', 'Manage certificates').block('pki revoke'))[1].replace('app', 'former'), {
+			alreadyDone: /already revoked/,
+		});
 		for (const server of site.members) {
 			await (server.joinCommand === null
 				? installCertificates(drill, server)
-				: copyToJoined(drill, server, page('joined-members.md').block('crl.pem')));
+				: copyToJoined(drill, server, page('cluster.md', 'Members that joined with a token').block('crl.pem')));
 		}
 		clients.barred.push('former');
 		await Promise.all(site.members.map(({ clientUrl }) => clients.checkBarred(clientUrl)));

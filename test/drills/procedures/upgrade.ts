@@ -1,6 +1,5 @@
-/** Checks the cluster, and installs the tested release on one member at a time. */
+/** Checks the cluster, and installs this build on one member at a time. */
 import { commandsOf, page } from '../site/manual.ts';
-import { TESTED } from '../site/sandbox.ts';
 import { rollingRestart } from '../tasks/rolling.ts';
 
 export const procedure = {
@@ -14,7 +13,7 @@ export const procedure = {
 		await drill.operator.perform(`${first.adapt(commandsOf(upgrades.block('upgrade --check'))[0])} || [ $? = 1 ]`);
 		await drill.operator.perform(first.adapt(upgrades.inline('snapshot save')), { to: [first] });
 		await rollingRestart(drill, (server) => {
-			server.release = TESTED;
+			server.release = 'current';
 		});
 	},
 };

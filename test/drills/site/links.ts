@@ -3,10 +3,9 @@ import { execFileSync } from 'node:child_process';
 
 const LOSS_PERCENT = 5;
 const THIN_MEGABITS = 20;
-const WIDE_MEGABITS = 10_000;
 
-export function degradeLinks(machine, links) {
-	const run = (command, input) => runOn(machine, command, input);
+export function degradeLinks({ network }, links) {
+	const run = (command, input) => execFileSync('ip', ['netns', 'exec', network.namespace, ...command.split(' ')], { input });
 	const forPeerPackets = (hook, action) => {
 		const rules = ['sport', 'dport'].map((side) => `tcp ${side} 2380 ${action}\n`).join('');
 		run('nft -f -', `table ip links {\nchain peers {\ntype filter hook ${hook} priority 0\n${rules}}\n}\n`);
@@ -18,12 +17,4 @@ export function degradeLinks(machine, links) {
 		run(`tc class add dev eth0 parent 1: classid 1:1 htb rate ${THIN_MEGABITS}mbit quantum 1500`);
 		forPeerPackets('output', 'meta priority set 1:1');
 	}
-}
-
-export function resizeThinLinks(machine, { isWide }) {
-	runOn(machine, `tc class change dev eth0 parent 1: classid 1:1 htb rate ${isWide ? WIDE_MEGABITS : THIN_MEGABITS}mbit quantum 1500`);
-}
-
-function runOn({ network }, command, input) {
-	execFileSync('ip', ['netns', 'exec', network.namespace, ...command.split(' ')], { input });
 }

@@ -6,7 +6,7 @@ import { addPodNetwork, type PodNetwork } from '../../proofs/network/pod-network
 import { eventually } from '../../support/eventually.ts';
 import type { Release } from '../../support/members/releases.ts';
 import { Disk } from './disk.ts';
-import { COMPILE_CACHE, installationOf, SANDBOX, SERVICE_UID, TESTED } from './sandbox.ts';
+import { COMPILE_CACHE, installationOf, SANDBOX, SERVICE_UID } from './sandbox.ts';
 
 export interface Running {
 	readonly pid: number;
@@ -61,7 +61,7 @@ export class Machine {
 		return path.replace('/var/lib', this.dataDisk.path);
 	}
 
-	spawn(script: string, { user = 'root', env = {}, release = TESTED }: SpawnOptions = {}): Running {
+	spawn(script: string, { user = 'root', env = {}, release = 'current' }: SpawnOptions = {}): Running {
 		const asUser = user === 'root' ? [] : ['setpriv', `--reuid=${user}`, `--regid=${user}`, '--clear-groups'];
 		const command = ['sh', '-e', '-c', ENTER, this.#root, ...asUser, 'bash', '-e', '-c', script];
 		const PATH = `${installationOf(release)}/bin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`;

@@ -1,21 +1,9 @@
-/** The pages of the tested release. */
-import { existsSync } from 'node:fs';
+/** The pages of the manual. */
 import { Page } from '../../support/manual/page-machines.ts';
-import { installationOf, TESTED } from './sandbox.ts';
 
-/** Pages of 0.7.0 that are sections in later releases: the page and the heading of each. */
-const SECTIONS: Readonly<Record<string, readonly [string, string]>> = {
-	'joined-members.md': ['cluster.md', 'Members that joined with a token'],
-	'certificates.md': ['security.md', 'Manage certificates'],
-	'wal-dir.md': ['disks.md', 'The WAL on its own disk'],
-	'../reference/etcd-commands.md': ['../reference/ctl.md', 'etcdutl'],
-};
-
-/** `name` is relative to docs/how-to. */
-export function page(name: string): Page {
-	const docs = `${installationOf(TESTED)}/docs`;
-	const section = SECTIONS[name];
-	return section === undefined || existsSync(`${docs}/how-to/${name}`) ? new Page(name, { docs }) : new Page(section[0], { docs, from: section[1] });
+/** `name` is relative to docs/how-to. With `from`, the text before that heading is ignored. */
+export function page(name: string, from = ''): Page {
+	return new Page(name, { from });
 }
 
 /** Splits a code block into its commands. */

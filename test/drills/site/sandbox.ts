@@ -4,14 +4,8 @@ import { execFileSync } from 'node:child_process';
 import { dirname, resolve } from 'node:path';
 import { BRIDGE } from '../../helm/network.ts';
 import { cacheFolder } from '../../support/cache-folder.ts';
-import { type Release, releaseCommand } from '../../support/members/releases.ts';
+import { LAST_RELEASE, type Release, releaseCommand } from '../../support/members/releases.ts';
 
-/** RELEASE selects an earlier build and its pages. */
-export const TESTED = (process.env['RELEASE'] ?? 'current') as Release;
-/** The newest comes first. */
-const RELEASES: readonly Release[] = ['current', '70a90c39', '54ff9dc3', '052b9a85', '6b736ae3'];
-assert.ok(RELEASES.slice(0, -1).includes(TESTED), `RELEASE is ${TESTED}, but must be one of ${RELEASES.slice(0, -1).join(', ')}`);
-export const PREVIOUS = RELEASES[RELEASES.indexOf(TESTED) + 1];
 export const SANDBOX = '/run/drill';
 export const SERVICE_UID = 61_379;
 export const COMPILE_CACHE = cacheFolder('drill-compile-cache');
@@ -37,21 +31,11 @@ chmod -R a+rX "$2"
 chmod a+x "$2/bin/quorate"
 mount --bind -o ro "$1/node_modules" "$2/node_modules"`;
 
-/** True for 0.7.0 and earlier releases. */
-export function isLegacy(release: Release): boolean {
-	return RELEASES.indexOf(release) >= RELEASES.indexOf('052b9a85');
-}
-
-/** The drills work around the known faults of a legacy release, unless it is the tested one. */
-export function hasExcusedFaults({ release }: { readonly release: Release }): boolean {
-	return release !== TESTED && isLegacy(release);
-}
-
 export function installationOf(release: Release): string {
 	return `${SANDBOX}/releases/${release}`;
 }
 
-/** Builds an earlier release if necessary. */
+/** Builds the last release if necessary. */
 export async function treeOf(release: Release): Promise<string> {
 	return release === 'current' ? CHECKOUT : resolve(dirname((await releaseCommand(release)).args[0]), '../../..');
 }
@@ -60,7 +44,7 @@ export async function prepareSandbox(): Promise<void> {
 	assert.equal(process.pid, 1, 'the drill is not isolated');
 	process.umask(0o022);
 	execFileSync('sh', ['-e', '-c', SETUP]);
-	for (const release of [TESTED, PREVIOUS]) {
+	for (const release of ['current', LAST_RELEASE] as const) {
 		execFileSync('sh', ['-e', '-c', INSTALL, 'install', await treeOf(release), installationOf(release)]);
 	}
 }

@@ -3,7 +3,6 @@ import type { KvClient } from '../../support/clients/kv-client.ts';
 import type { Release } from '../../support/members/releases.ts';
 import type { Machine } from './machine.ts';
 import { commandsOf, page } from './manual.ts';
-import { TESTED } from './sandbox.ts';
 import { Service } from './service.ts';
 import type { Site } from './site.ts';
 
@@ -15,7 +14,7 @@ export class Server {
 	readonly #site: Site;
 	/** The member's name, which differs from the machine's after a move. */
 	name: string;
-	release: Release = TESTED;
+	release: Release = 'current';
 	program: 'quorate' | 'etcd' = 'quorate';
 	dataDir = '/var/lib/quorate';
 	walDir: string | null;
@@ -58,7 +57,7 @@ export class Server {
 			this.joinCommand === null ? founder : `${this.joinCommand} --data-dir ${this.dataDir}`,
 			`--placement ${placement} --quota-backend-bytes ${this.#site.quotaBytes}`,
 			...(this.#site.shape.hasBackups ? [backups.replace('10s', '1s')] : []),
-			// Earlier releases have another default, and `doctor` reports the difference.
+			// 0.9.0 has another default, and `doctor` reports the difference.
 			...(isSecure || this.release !== 'current' ? ['--v2-anonymous-access=false'] : []),
 			...(this.walDir === null ? [] : [`--wal-dir ${this.walDir}`]),
 		].join(' ');

@@ -5,9 +5,8 @@ import type { ClientTls } from '../../support/clients/client-tls.ts';
 import { KvClient } from '../../support/clients/kv-client.ts';
 import type { Shape } from '../plan.ts';
 import type { Report } from '../report.ts';
-import { degradeLinks, resizeThinLinks } from './links.ts';
+import { degradeLinks } from './links.ts';
 import { Machine } from './machine.ts';
-import { hasExcusedFaults } from './sandbox.ts';
 import { Server } from './server.ts';
 
 const WORKSTATION = 200;
@@ -29,7 +28,6 @@ export class Site {
 	oldSite: readonly Server[] = [];
 	readonly #clients = new Map<string, KvClient>();
 	#links: Shape['links'] = 'good';
-	#areLinksWide = false;
 
 	constructor(shape: Shape, report: Report) {
 		this.shape = shape;
@@ -80,17 +78,6 @@ export class Site {
 		}
 	}
 
-	/** Call this while the operator is blocked without a fault. A leader of a legacy release can flood thin links, until no write succeeds. */
-	async maybeWidenLinks(): Promise<void> {
-		if (this.#links === 'thin' && (await this.#leaderAmong(this.members.filter(hasExcusedFaults))) !== undefined) {
-			this.#resizeLinks({ isWide: true });
-		}
-	}
-
-	narrowLinks(): void {
-		this.#resizeLinks({ isWide: false });
-	}
-
 	/** Lets the server exit with the codes of a process that does not belong to the cluster. */
 	expectToLeave({ service }: Server): void {
 		for (const code of STRAY_EXIT_CODES) {
@@ -107,22 +94,8 @@ export class Site {
 
 	/** Returns the members, with the one that reports itself as the leader last. */
 	async leaderLast(): Promise<readonly Server[]> {
-		const leader = await this.#leaderAmong(this.members);
+		const statuses = await Promise.all(this.members.map(({ client }) => client.status(1_000).catch(() => null)));
+		const leader = this.members[statuses.findIndex((status) => status !== null && status.leader === status.memberId)];
 		return this.members.toSorted((a, b) => Number(a === leader) - Number(b === leader));
-	}
-
-	#resizeLinks({ isWide }: { readonly isWide: boolean }): void {
-		if (isWide !== this.#areLinksWide) {
-			this.report.comment(isWide ? 'the links are widened, because a legacy release leads' : 'the links are thin again');
-			this.#areLinksWide = isWide;
-			for (const { machine } of this.servers) {
-				resizeThinLinks(machine, { isWide });
-			}
-		}
-	}
-
-	async #leaderAmong(servers: readonly Server[]): Promise<Server | undefined> {
-		const statuses = await Promise.all(servers.map(({ client }) => client.status(1_000).catch(() => null)));
-		return servers[statuses.findIndex((status) => status !== null && status.leader === status.memberId)];
 	}
 }

@@ -1,6 +1,5 @@
 /** Moves and copies the directories of members. */
 import type { Drill } from '../drill.ts';
-import { hasExcusedFaults } from '../site/sandbox.ts';
 import type { Server } from '../site/server.ts';
 import { installCertificates } from './certificates.ts';
 
@@ -24,7 +23,7 @@ export async function copyData({ operator }: Drill, from: Server, to: Server): P
 
 /** The guarantees cover a copy of a member only if its peers are connected to the original when they meet it. */
 export async function canDetectClones({ site, faults }: Drill): Promise<boolean> {
-	const isReady = async (server: Server) => server.program === 'quorate' && !hasExcusedFaults(server) && (await server.serves());
+	const isReady = async (server: Server) => server.program === 'quorate' && (await server.serves());
 	return faults.isCalm && site.members.length > 1 && (await Promise.all(site.members.map(isReady))).every(Boolean);
 }
 

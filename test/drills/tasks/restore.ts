@@ -1,7 +1,6 @@
 /** The steps that all restores share. */
 import type { Drill } from '../drill.ts';
 import { page } from '../site/manual.ts';
-import { TESTED } from '../site/sandbox.ts';
 import type { Server } from '../site/server.ts';
 import { copyData, moveAside } from './directories.ts';
 import { newStrangers } from './strangers.ts';
@@ -17,8 +16,8 @@ export async function revisionHeldBy({ clients, operator }: Drill, server: Serve
 export async function restoreAll(drill: Drill, printed: string, revision: number, afterImport: readonly string[] = []): Promise<void> {
 	const { site, operator, clients, faults } = drill;
 	const recovery = page('recovery.md');
-	// etcdutl, and the import of earlier releases, bump the revision only with flags.
-	const bump = printed.includes('etcdutl') || TESTED !== 'current' ? ` ${recovery.inline('--mark-compacted')}` : '';
+	// etcdutl bumps the revision only with flags.
+	const bump = printed.includes('etcdutl') ? ` ${recovery.inline('--mark-compacted')}` : '';
 	await operator.stop(site.members);
 	if (faults.needs('oldSite')) {
 		site.oldSite = await newStrangers(drill, (stranger, member) => copyData(drill, member, stranger));
@@ -33,7 +32,7 @@ export async function restoreAll(drill: Drill, printed: string, revision: number
 			await operator.changeFiles(server, server.adapt(command));
 		}
 		if (server.joinCommand !== null) {
-			await operator.changeFiles(server, server.adapt(page('joined-members.md').block('joined.json')));
+			await operator.changeFiles(server, server.adapt(page('cluster.md', 'Members that joined with a token').block('joined.json')));
 		}
 		await operator.changeFiles(server, `${server.adapt(recovery.inline('chown -R'))}; rm -r ${server.dataDir}.old`);
 	}

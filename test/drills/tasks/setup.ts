@@ -1,9 +1,9 @@
 /** Starts the drawn cluster by the manual, and gives it data with a history. */
 import { randomBytes } from 'node:crypto';
+import { LAST_RELEASE } from '../../support/members/releases.ts';
 import { BULK_PREFIX } from '../clients/bulk-data.ts';
 import type { Drill } from '../drill.ts';
 import { commandsOf, page } from '../site/manual.ts';
-import { PREVIOUS } from '../site/sandbox.ts';
 import { installCertificates } from './certificates.ts';
 
 const VALUE_BYTES = 900;
@@ -22,7 +22,7 @@ export async function setUp(drill: Drill): Promise<void> {
 		if (startsAsEtcd) {
 			Object.assign(server, { program: 'etcd', dataDir: '/var/lib/etcd', walDir: null });
 		} else if (startsMixed && position % 2 === 0) {
-			server.release = PREVIOUS;
+			server.release = LAST_RELEASE;
 		}
 	}
 	await operator.start(site.members);

@@ -2,16 +2,17 @@
  * A *stranger* has a member's name and peer URL, but another history and another machine. As after a DNS switch, the URLs lead to the members, so
  * strangers dial the members and are never dialed themselves.
  */
+
+import { LAST_RELEASE } from '../../support/members/releases.ts';
 import type { Drill } from '../drill.ts';
 import { page } from '../site/manual.ts';
-import { PREVIOUS, TESTED } from '../site/sandbox.ts';
 import type { Server } from '../site/server.ts';
 import { newTwin } from './directories.ts';
 
 /** Returns one stranger for each member. `fill` gives it its data. */
 export async function newStrangers(drill: Drill, fill: (stranger: Server, member: Server) => Promise<unknown>): Promise<readonly Server[]> {
 	const { site, operator, dice } = drill;
-	const release = dice.pick([TESTED, PREVIOUS]);
+	const release = dice.pick(['current', LAST_RELEASE]);
 	const strangers: Server[] = [];
 	for (const member of site.members) {
 		const stranger = Object.assign(await newTwin(drill, member), { release, foreignPeerUrl: member.peerUrl });
@@ -23,9 +24,9 @@ export async function newStrangers(drill: Drill, fill: (stranger: Server, member
 	return strangers;
 }
 
-/** The stranger of a single member dials no peer. A member of an earlier release exits when it meets strangers. */
+/** The stranger of a single member dials no peer. */
 export function canMeetStrangers({ site }: Drill): boolean {
-	return site.members.length > 1 && site.members.every(({ release }) => release === TESTED);
+	return site.members.length > 1;
 }
 
 /** The members must log the strangers, and accept writes before the operator switches the strangers off. The victim restarts meanwhile. */

@@ -1,6 +1,5 @@
 /** Migrates a running etcd cluster in place. */
 import type { Drill } from '../drill.ts';
-import { TESTED } from '../site/sandbox.ts';
 
 export async function takeOver({ site, operator, dice, clients }: Drill): Promise<void> {
 	// The page allows a killed etcd. Its WAL does not yet record that the last write is committed.
@@ -11,7 +10,7 @@ export async function takeOver({ site, operator, dice, clients }: Drill): Promis
 	await operator.stop(site.members);
 	for (const server of site.members) {
 		server.program = 'quorate';
-		server.release = TESTED;
+		server.release = 'current';
 	}
 	await operator.start(site.members);
 }

@@ -12,7 +12,7 @@ function erlangLibrary(name: string): NeededProgram {
 }
 
 export const COMPATIBILITY: ProveGroup = {
-	proves: 'clients get the same responses as from etcd, and earlier releases work with this one',
+	proves: 'clients get the same responses as from etcd, and the last release works with this one',
 	rows: {
 		clients: {
 			shows: "etcdctl (v2 and v3), curl, etcd3, python3-etcd and python3-etcd3 get the same responses as from Debian's etcd, in four configurations",
@@ -106,55 +106,12 @@ export const COMPATIBILITY: ProveGroup = {
 			programs: [GO],
 			release: { minutes: 22.5, placement: 'own' },
 		},
-		'mixed-versions': {
-			shows:
-				'release 0.1.0 and this build in one cluster under load, rolled forward and back, each leading and sending snapshots, in both placements: no write is lost, no member exits, and hashes match',
-			files: ['test/compat/rolling.test.ts'],
-			environment: { ROUNDS: '3', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
-			release: { minutes: 2.8, isOptional: true, environment: { ROUNDS: '1', PLACEMENTS: 'own' } },
-		},
-		'mixed-c930bd53': {
-			shows: 'the same as mixed-versions, with commit c930bd53',
-			files: ['test/compat/rolling.test.ts'],
-			environment: { RELEASE: 'c930bd53', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
-			release: { minutes: 3.1, isOptional: true, environment: { PLACEMENTS: 'own' } },
-		},
-		'mixed-2b6cf482': {
-			shows: 'the same as mixed-versions, with commit 2b6cf482; an acknowledged change of users, roles or tenants is enforced by both releases',
-			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts'],
-			environment: { RELEASE: '2b6cf482', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
-			release: { minutes: 3.4, isOptional: true },
-		},
-		'mixed-01220145': {
-			shows: 'the same as mixed-2b6cf482, with release 0.5.1',
-			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts'],
-			environment: { RELEASE: '01220145', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
-			release: { minutes: 4.7, isOptional: true },
-		},
-		'mixed-6b736ae3': {
-			shows: 'the same as mixed-2b6cf482, with release 0.6.0',
-			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts'],
-			environment: { RELEASE: '6b736ae3', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
-			release: { minutes: 9.3, isOptional: true },
-		},
-		'mixed-052b9a85': {
-			shows: 'the same as mixed-2b6cf482, with release 0.7.0',
-			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts'],
-			environment: { RELEASE: '052b9a85', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
-			release: { minutes: 9.3, isOptional: true },
-		},
 		'mixed-70a90c39': {
-			shows: 'the same as mixed-2b6cf482, with release 0.9.0; each release opens a WAL of the other after a stop and after a kill',
+			shows:
+				'release 0.9.0 and this build in one cluster under load, with TLS, tenants and compressed values, rolled forward and back, each leading and sending snapshots, in both placements: no write is lost, no value is decompressed, no member exits, and hashes match; an acknowledged change of users, roles or tenants is enforced by both releases; each release opens a WAL of the other after a stop and after a kill',
 			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts', 'test/proofs/downgraded-wal.test.ts'],
 			environment: { RELEASE: '70a90c39', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
 			release: { minutes: 10 },
-		},
-		downgrade: {
-			shows: 'the procedures in docs/how-to/upgrades.md, with etcdctl 3.7.4 for the downgrade commands: the data is unchanged',
-			files: ['test/compat/upgrades-page.test.ts'],
-			environment: { ETCDCTL: 'real' },
-			programs: [GO],
-			release: { minutes: 4.2 },
 		},
 	},
 };

@@ -73,8 +73,8 @@ export const CONSISTENCY: ProveGroup = {
 		},
 		failover: {
 			shows:
-				'the leader is killed and paused ten times each, also with TLS and auth, and leaders of earlier releases are killed: no write, read or lease renewal through a follower fails, and no write is applied twice',
-			files: ['test/cluster/consensus/failover.test.ts', 'test/compat/failover.test.ts', 'test/cluster/consensus/abandoned-writes.test.ts'],
+				'the leader is killed and paused ten times each, also with TLS and auth: no write, read or lease renewal through a follower fails, and no write is applied twice',
+			files: ['test/cluster/consensus/failover.test.ts', 'test/cluster/consensus/abandoned-writes.test.ts'],
 			environment: { ROUNDS: '10' },
 			inBothPlacements: true,
 			release: { minutes: 1.3, placement: 'own', environment: { ROUNDS: '2' } },

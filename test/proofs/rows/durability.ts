@@ -118,7 +118,7 @@ export const DURABILITY: ProveGroup = {
 		},
 		'wal-dir': {
 			shows:
-				'--wal-dir on another file system: a new member, a member of 97e76144, kill -9 at every step of a move, and a missing or full disk leave the data whole, or a refusal that changes nothing',
+				'--wal-dir on another file system: a new member, a sample of 97e76144, kill -9 at every step of a move, and a missing or full disk leave the data whole, or a refusal that changes nothing',
 			files: ['test/proofs/wal-dir.test.ts', 'test/cluster/storage/wal-dir.test.ts', 'test/crash/wal-move.test.ts'],
 			environment: { STRIDE: '1' },
 			inBothPlacements: true,

@@ -4,7 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { SLOW_DISK_UNDER_LOAD } from '../members/doctor.ts';
 import { withFreshPorts } from '../members/member.ts';
 import { freePorts } from '../network/free-ports.ts';
@@ -53,8 +52,8 @@ export class Page {
 	readonly #text: string;
 
 	/** With `from`, the text before that heading is ignored. */
-	constructor(name: string, { docs = fileURLToPath(new URL('../../../docs', import.meta.url)), from = '' } = {}) {
-		const text = readFileSync(`${docs}/how-to/${name}`, 'utf8');
+	constructor(name: string, { from = '' } = {}) {
+		const text = readFileSync(new URL(`../../../docs/how-to/${name}`, import.meta.url), 'utf8');
 		const start = from === '' ? 0 : text.indexOf(`# ${from}\n`);
 		assert.ok(start >= 0, `${name} has no heading ${from}`);
 		this.#text = text.slice(start);

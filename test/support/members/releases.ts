@@ -1,4 +1,4 @@
-/** Builds earlier releases from the git history with this checkout's packages, and switches the members of a cluster between releases. */
+/** Builds the last release from the git history with this checkout's packages, and switches the members of a cluster between releases. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, realpathSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,29 +12,17 @@ import { run } from '../processes/run.ts';
 import type { Cluster, ClusterOptions } from './cluster.ts';
 import { type Command, type Member, quorateCommand } from './member.ts';
 
-export type Release = '9ac9c4e' | '97e76144' | 'c930bd53' | '2b6cf482' | '01220145' | '6b736ae3' | '052b9a85' | '54ff9dc3' | '70a90c39' | 'current';
+export const LAST_RELEASE = '70a90c39';
 
-export const LAST_RELEASE = '70a90c39' satisfies Release;
+export type Release = typeof LAST_RELEASE | 'current';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const PACKAGES = realpathSync(join(ROOT, 'node_modules'));
 const NODE = join(PACKAGES, '.bin', 'node');
 const BUILD_MS = 10 * 60_000;
-/** The last step compiles the LMDB addon only if this checkout's addon has other patches. */
-const BUILD_WITH_ADDON =
+/** The steps of `npm run build` that the server needs. The last step compiles the LMDB addon only if this checkout's addon has other patches. */
+const BUILD_STEPS =
 	'node src/protocol/etcdpb/proto/generate.mjs && node src/packaging/bundle.mjs && cp -R "$0/dist/lmdb" dist && node dist/src/packaging/lmdb-addon/main.js';
-/** The steps of each release's `npm run build` that the server needs. */
-const BUILD_STEPS = {
-	'9ac9c4e': 'node src/rpc/proto/generate.mjs && tsc -p tsconfig.build.json --noCheck && node src/rpc/proto/copy-generated.mjs',
-	'97e76144': 'node src/rpc/proto/generate.mjs && node src/cli/bundle.mjs',
-	c930bd53: 'node src/protocol/etcdpb/proto/generate.mjs && node src/cli/bundle.mjs',
-	'2b6cf482': BUILD_WITH_ADDON,
-	'01220145': BUILD_WITH_ADDON,
-	'6b736ae3': BUILD_WITH_ADDON,
-	'052b9a85': BUILD_WITH_ADDON,
-	'54ff9dc3': BUILD_WITH_ADDON,
-	'70a90c39': BUILD_WITH_ADDON,
-} as const;
 
 /** Returns the command that runs a member of the release. */
 export async function releaseCommand(release: Release): Promise<Command> {
@@ -45,7 +33,7 @@ export async function releaseCommand(release: Release): Promise<Command> {
 }
 
 /** The release is built once per checkout, in the temporary directory. */
-export async function releaseFolder(release: keyof typeof BUILD_STEPS): Promise<string> {
+export async function releaseFolder(release: typeof LAST_RELEASE): Promise<string> {
 	const folder = cacheFolder(`release-${release}-${crc32(PACKAGES).toString(16)}`);
 	if (!existsSync(folder)) {
 		await build(release, folder);
@@ -53,10 +41,10 @@ export async function releaseFolder(release: keyof typeof BUILD_STEPS): Promise<
 	return folder;
 }
 
-async function build(commit: keyof typeof BUILD_STEPS, folder: string): Promise<void> {
+async function build(commit: typeof LAST_RELEASE, folder: string): Promise<void> {
 	const work = mkdtempSync(`${folder}-`);
 	symlinkSync(PACKAGES, join(work, 'node_modules'));
-	const script = `set -e -o pipefail; PATH="$PWD/node_modules/.bin:$PATH"; git -C "$0" archive ${commit} | tar x --anchored --exclude=test --exclude=bench; ${BUILD_STEPS[commit]}`;
+	const script = `set -e -o pipefail; PATH="$PWD/node_modules/.bin:$PATH"; git -C "$0" archive ${commit} | tar x --anchored --exclude=test --exclude=bench; ${BUILD_STEPS}`;
 	try {
 		const { code, stdout, stderr } = await run('bash', ['-c', script, ROOT], { cwd: work, withinMs: BUILD_MS });
 		assert.equal(code, 0, `failed to build commit ${commit}, which needs the full git history and not a shallow clone:\n${stdout}${stderr}`);
@@ -73,11 +61,9 @@ export function toShellCommand({ command, args }: Command): string {
 	return [command, ...args].map((arg) => `'${arg}'`).join(' ');
 }
 
-/** Tracks the installed release of each member. A member runs the release that is installed when it starts. */
+/** Installs a release for each member. A member runs the release that is installed when it starts. */
 export class Installations {
 	readonly #directory = makeTempDirectory('releases');
-
-	readonly #installed = new Map<string, Release>();
 
 	static async of(releases: Readonly<Record<string, Release>>): Promise<Installations> {
 		const installations = new Installations();
@@ -94,7 +80,6 @@ export class Installations {
 	};
 
 	async install(name: string, release: Release): Promise<void> {
-		this.#installed.set(name, release);
 		writeFileSync(join(this.#directory, name), `exec ${toShellCommand(await releaseCommand(release))} "$@"\n`);
 	}
 
@@ -102,8 +87,7 @@ export class Installations {
 	async switchTo(member: Member, release: Release): Promise<void> {
 		assert.ok(member.isRunning, `${member.name} exited unexpectedly`);
 		const { code } = await member.stop();
-		// Release 9ac9c4e may fail harmlessly during shutdown.
-		assert.ok(code === 0 || this.#installed.get(member.name) === '9ac9c4e', `${member.name} stopped with exit code ${code}`);
+		assert.equal(code, 0, `${member.name} stopped with exit code ${code}`);
 		await this.install(member.name, release);
 		await member.start();
 	}

@@ -5,7 +5,7 @@ import { EXIT_CODES, type FatalReason } from '../../../src/base/exit-codes.ts';
 import { SILENT } from '../../../src/protocol/interfaces/logger.ts';
 import { openDataDirectory } from '../../../src/storage/data-dir/data-directory.ts';
 import { type Member, type MemberOptions, startMember } from '../members/member.ts';
-import { type Release, releaseCommand } from '../members/releases.ts';
+import { Installations, LAST_RELEASE } from '../members/releases.ts';
 import { NotReadyError } from '../processes/server-process.ts';
 import { digestDirectory } from './directory-digest.ts';
 
@@ -15,7 +15,7 @@ export interface Directories {
 	readonly walDir: string;
 }
 
-/** The member is named m, like the sample members of earlier releases. */
+/** The member is named m, like the members of the samples. */
 export function startWith({ dataDir, walDir }: Directories, options: MemberOptions = {}): Promise<Member> {
 	return startMember({ name: 'm', ...options, dataDir, flags: { ...(walDir === '' ? {} : { 'wal-dir': walDir }), ...options.flags } });
 }
@@ -27,10 +27,8 @@ export async function moveWal({ dataDir, walDir }: Directories): Promise<void> {
 	await directory.close();
 }
 
-export async function startRelease(release: Release, dataDir: string): Promise<Member> {
-	const { command, args } = await releaseCommand(release);
-	const isKnown = (arg: string): boolean => /^--(name|data-dir|listen-|advertise-|initial-)/.test(arg);
-	return startMember({ name: 'm', dataDir, wrap: (_command, all) => ({ command, args: [...args, ...all.filter(isKnown)] }) });
+export async function startLastRelease(directories: Directories): Promise<Member> {
+	return startWith(directories, { wrap: (await Installations.of({ m: LAST_RELEASE })).wrap });
 }
 
 /** Returns the error of a start that fails, or null after `use` has run on the started member. */

@@ -35,8 +35,8 @@ const GUARANTEES = {
 	'lost data directories': ['membership'],
 	'restores and wrong clocks': ['backups', 'moments', 'recover', 'wrong-clocks'],
 	'what Kubernetes expects': ['kubernetes-storage'],
-	'programs written for earlier releases': [`mixed-${LAST_RELEASE}`, 'clients', 'compat/first-release', 'compat/backup-format-1'],
-	'data of earlier releases': [`mixed-${LAST_RELEASE}`, 'downgrade', 'compat/format-1', 'compat/format-2', 'compat/backup-format-1'],
+	'programs written for the last release': [`mixed-${LAST_RELEASE}`, 'clients', 'compat/names'],
+	'data of earlier releases': [`mixed-${LAST_RELEASE}`, 'compat/upgrades-page', 'compat/format-1', 'compat/format-2', 'compat/backup-format-1'],
 };
 
 // The report's own durations are not asserted, because a release run on a slow machine would then fail this test.
