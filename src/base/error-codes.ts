@@ -88,8 +88,7 @@ export const CODES = {
 	invalid_downgrade_target: row(64, GRPC.invalidArgument, 'etcdserver: invalid downgrade target version', REFUSED),
 	wrong_downgrade_format: row(65, GRPC.invalidArgument, 'etcdserver: wrong downgrade target version format', REFUSED),
 	downgrade_in_progress: row(70, GRPC.failedPrecondition, 'etcdserver: cluster has a downgrade job in progress', REFUSED),
-	/** The message is followed by the feature's name and by the members that do not support it (versions/features.ts). */
-	cluster_too_old: own(71, GRPC.failedPrecondition, 'etcdserver: cluster version is too low', REFUSED),
+	// Code 71 is reserved.
 	no_inflight_downgrade: row(66, GRPC.failedPrecondition, 'etcdserver: no inflight downgrade job', REFUSED),
 	bad_transferee: row(24, GRPC.failedPrecondition, 'etcdserver: bad leader transferee', REFUSED),
 	unhealthy: row(25, GRPC.unavailable, 'etcdserver: unhealthy cluster', REFUSED),

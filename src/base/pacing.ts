@@ -5,7 +5,7 @@
 
 /** The share of the time that each kind of work takes. */
 export const PACING = {
-	/** Compaction sweeps, defragmentation, hashes, key counts and decompression together, on a saturated store thread. They also use idle time. */
+	/** Compaction sweeps, defragmentation, hashes and key counts together, on a saturated store thread. They also use idle time. */
 	store: 1 / 4,
 	/** The periodic comparison of the members' hashes. */
 	comparison: 1 / 10,

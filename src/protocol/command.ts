@@ -50,7 +50,7 @@ export const COMMAND_KIND = {
 	force_new_cluster: 24,
 	/** An entry that etcd wrote, converted when quorate took over etcd's data directory (etcd-entry.ts). */
 	etcd_entry: 25,
-	/** Starts a migration from etcd (state/migration/steps.ts). It has its own kind because only this step is gated on the cluster version. */
+	/** Starts a migration from etcd (state/migration/steps.ts). */
 	migration_start: 26,
 	/** Any other step of a migration. */
 	migration_step: 27,

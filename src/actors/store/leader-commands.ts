@@ -26,7 +26,7 @@ export interface LeaderProposer {
 	/** The term in which this member is leader, or null. A new leader reports null until it has applied an entry of its own term. */
 	readonly leadingTerm: Term | null;
 	/**
-	 * Returns false if `leadingTerm` is null, too many commands are outstanding, or the cluster version is too low. Otherwise `done` is called once,
+	 * Returns false if `leadingTerm` is null, too many commands are outstanding, or `isAllowed` rejects the kind. Otherwise `done` is called once,
 	 * asynchronously.
 	 */
 	propose(kind: CommandKind, body: Uint8Array, done: LeaderDone): boolean;
@@ -37,7 +37,7 @@ export interface LeaderCommandsPorts {
 	/** NO_MEMBER while this member is not in its own members table. */
 	readonly slot: () => Slot;
 	readonly post: (message: Propose) => void;
-	/** Whether the cluster version and a migration from etcd allow commands of this kind. If omitted, all are allowed. */
+	/** Whether commands of this kind are allowed. A migration from etcd forbids compactions. If omitted, all are allowed. */
 	readonly isAllowed?: (kind: CommandKind) => boolean;
 }
 

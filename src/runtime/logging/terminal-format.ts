@@ -14,7 +14,6 @@ const ROUTINE_MESSAGES: ReadonlySet<unknown> = new Set([
 	'election timeout in effect',
 	'proposed a new election timeout',
 	'tracking lease expiry',
-	'cluster version',
 	'published local member to cluster through raft',
 	'grpc service status changed',
 	'established a connection to a peer',

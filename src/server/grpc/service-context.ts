@@ -93,7 +93,7 @@ export function responderFor(call: RpcCall): ProposalDone {
 	return forCall<ProposalDone>(call, (code, response) => {
 		if (code === CODES.ok.code) {
 			call.succeed(response);
-		} else if (code === CODES.cluster_too_old.code || code === CODES.source_refused.code) {
+		} else if (code === CODES.source_refused.code) {
 			failWithDetail(call, code, new TextDecoder().decode(response));
 		} else {
 			failWithCode(call, code);

@@ -116,7 +116,7 @@ export class Migrations implements MigrationControl {
 		];
 	}
 
-	/** Proposes the step only if a migration was started. Earlier releases cannot apply steps, and only the start checks the cluster version. */
+	/** Proposes the step only if a migration was started. */
 	async #change(step: Parameters<LocalStore['step']>[0]): Promise<null> {
 		await this.#local.catchUp();
 		if (this.#local.migration === null) {

@@ -15,7 +15,7 @@ export interface PublishBody {
 	readonly id: string;
 	readonly name: string;
 	readonly clientUrls: readonly string[];
-	/** Absent in releases before 0.2.0. This field and the next two are explained in version-commands.ts. */
+	/** A stored entry may lack it. This field and the next two are explained in version-commands.ts. */
 	readonly protocolVersion?: number;
 	readonly versions?: unknown;
 	readonly downgradeTo?: number;

@@ -63,7 +63,7 @@ export function clearVersions(view: WriteView): void {
 }
 
 /** Keeps each member's newest value whose index is at most `indexMax`. Keys follow the order of `members`, so that equal tables have equal JSON. */
-export function mergeVersions(members: readonly MemberRecord[], tables: readonly VersionTable[], indexMax: number): VersionTable {
+function mergeVersions(members: readonly MemberRecord[], tables: readonly VersionTable[], indexMax: number): VersionTable {
 	const latest = (pick: (table: VersionTable) => VersionAt | undefined): VersionAt =>
 		tables.map((table) => pick(table) ?? UNSET).reduce((best, each) => (each.index <= indexMax && isLater(each, best) ? each : best), UNSET);
 	return {
@@ -72,7 +72,7 @@ export function mergeVersions(members: readonly MemberRecord[], tables: readonly
 	};
 }
 
-/** Validates a table from a command or a peer. Returns null if it is malformed. */
+/** Validates a table from a command. Returns null if it is malformed. */
 export function parseVersionTable(value: unknown): VersionTable | null {
 	const { members, downgrade } = isObject(value) ? value : {};
 	if (!isObject(members) || !isVersionAt(downgrade)) {
@@ -94,9 +94,8 @@ function isLater(a: VersionAt, b: VersionAt): boolean {
 }
 
 /**
- * Older releases cannot end a downgrade explicitly. The downgrade therefore ends when exactly one member is above the target version and that member
- * has restarted since the downgrade was enabled. The rule may fire before that member has been downgraded. This is harmless, because the other
- * members keep the cluster version low.
+ * A downgrade ends when exactly one member is above the target version and that member has restarted since the downgrade was enabled. Stored entries
+ * rely on this rule, and every member must apply them alike.
  */
 function isDowngradeOver(members: readonly MemberRecord[], table: VersionTable): boolean {
 	const { downgrade } = table;

@@ -32,9 +32,9 @@ import type { MemberIdentity } from './member-identity.ts';
 import { describeHolder, type LockHolder } from './socket-lock.ts';
 import { asWalFault, contains, planWal, refusal, scratchOf, type WalPlan, type WalRequest, walTargetOf } from './wal-plan.ts';
 
-/** Takes the place of `journal/`. Releases that do not know --wal-dir exit, because they cannot create that directory. */
+/** Takes the place of `journal/`. A program that ignores the WAL record cannot create that directory, and so cannot start with an empty WAL. */
 const BARRIER_TEXT = `The WAL of this member is in the directory that ${WAL_RECORD.name} names. Do not delete either file.
-Before a downgrade, start the member once with --wal-dir set to this data directory, which moves the WAL back.
+To move the WAL back, start the member once with --wal-dir set to this data directory.
 `;
 const STAMP_RANDOM_BYTES = 8;
 

@@ -187,7 +187,7 @@ export interface StoreImport extends Pick<ImportOptions, 'leaseSeconds'> {
 	readonly point: AppliedPoint;
 	/** If true, leases keep their last checkpointed remaining TTL. Otherwise they restart with the full TTL. */
 	readonly keepsRemaining: boolean;
-	/** Compression does not wait for the cluster version here. Without it, the data of a compressed store might not fit in its quota again. */
+	/** Without compression, the data of a compressed store might not fit in its quota again. */
 	readonly compressesValues: boolean;
 	/** If set, the file's v2 buckets are imported. Only files written by quorate have these buckets. */
 	readonly v2?: { readonly withAccess: boolean };

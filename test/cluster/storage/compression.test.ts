@@ -1,21 +1,17 @@
-/** Value compression in real members: what clients, peers and snapshots see, and when a member starts to compress. */
+/** Value compression in real members: what clients, peers and snapshots see. */
 // Tier: extended
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../src/base/random.ts';
-import { PROTOCOL_VERSION } from '../../../src/base/version.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { mustEtcdctl } from '../../support/clients/etcdctl.ts';
 import { fetchMetrics, figure } from '../../support/clients/metrics-text.ts';
-import { quorateCtl } from '../../support/clients/quorate-ctl.ts';
-import { eventually } from '../../support/eventually.ts';
 import { contentOf, importSnapshot, restoreSnapshot, saveSnapshot } from '../../support/from-etcd/etcd-snapshot.ts';
 import { similarValue } from '../../support/loads/similar-values.ts';
 import { withCluster } from '../../support/members/cluster.ts';
 import { lastEntryOf, untilLogCompacted } from '../../support/members/log-start.ts';
 import { type Member, startEtcd, startMember } from '../../support/members/member.ts';
-import { Installations } from '../../support/members/releases.ts';
 
 const KEYS = 50;
 /** Enough to build a dictionary and to use it. */
@@ -24,10 +20,6 @@ const random = new SeededRandom(1);
 
 const metricOf = async (member: Member, name: string): Promise<number> => figure(await fetchMetrics(member.clientUrl), name);
 const compressedAt = (member: Member): Promise<number> => metricOf(member, 'quorate_store_compressed_values');
-
-function untilVersion(member: Member, version: number): Promise<unknown> {
-	return eventually(async () => (await metricOf(member, 'quorate_cluster_protocol_version')) === version, { what: `cluster version ${version}` });
-}
 
 /** Returns the values in the order of the puts. */
 async function write(member: Member, count = PUTS): Promise<string[]> {
@@ -40,9 +32,7 @@ async function write(member: Member, count = PUTS): Promise<string[]> {
 
 async function withCompressedMember(flags: Record<string, string>, work: (member: Member) => Promise<void>): Promise<void> {
 	await withCluster(1, { flags }, async (cluster) => {
-		const member = await cluster.leader();
-		await untilVersion(member, PROTOCOL_VERSION);
-		await work(member);
+		await work(await cluster.leader());
 	});
 }
 
@@ -99,7 +89,6 @@ test('cluster: compression: etcd and quorate restore the same content from a sna
 test('cluster: compression: the stores stay equal through a kill, a snapshot, a compaction and a defragmentation', async () => {
 	await withCluster(3, { flags: { 'snapshot-count': '20', 'snapshot-catchup-entries': '10' } }, async (cluster) => {
 		const [leader, follower] = [await cluster.leader(), await cluster.follower()];
-		await untilVersion(leader, PROTOCOL_VERSION);
 		await write(leader);
 		await follower.kill();
 		await untilLogCompacted(leader, (await lastEntryOf(leader)) + 1, () => write(leader, 20));
@@ -133,41 +122,4 @@ test('cluster: compression: import --value-compression=off creates a store witho
 	const imported = await startMember({ dataDir });
 	assert.equal(await compressedAt(imported), 0);
 	await imported.stop();
-});
-
-test('cluster: compression: it starts when the last member is upgraded', async () => {
-	const installations = await Installations.of({ m1: 'current', m2: 'current', m3: '97e76144' });
-	await withCluster(3, { wrap: installations.wrap }, async (cluster) => {
-		const [m1, , m3] = cluster.members;
-		await untilVersion(m1, 2);
-		await write(m1, 5);
-		const before = await compressedAt(m1);
-		await installations.switchTo(m3, 'current');
-		await untilVersion(m1, PROTOCOL_VERSION);
-		await write(m1, 5);
-		await cluster.assertEqualStores();
-		assert.deepEqual([before, await compressedAt(m1)], [0, 5]);
-	});
-});
-
-test('cluster: compression: an earlier release rejects a compressed store, and leaves it intact', async () => {
-	const installations = await Installations.of({ m1: 'current' });
-	await withCluster(1, { wrap: installations.wrap }, async ({ members: [member] }) => {
-		await untilVersion(member, PROTOCOL_VERSION);
-		const [value] = await write(member, 1);
-		await assert.rejects(installations.switchTo(member, '97e76144'), (error) => error.ended.code === 6);
-		await installations.install('m1', 'current');
-		await member.start();
-		assert.equal(await member.client.get('/registry/pods/0'), value);
-	});
-});
-
-test('cluster: compression: a downgrade is refused if the uncompressed store would exceed the quota', async () => {
-	await withCompressedMember({ 'quota-backend-bytes': String(2 ** 21) }, async (member) => {
-		for (const key of ['a', 'b', 'c']) {
-			await member.client.put(key, 'x'.repeat(2 ** 20));
-		}
-		const { stderr } = await quorateCtl(member.clientUrl, ['downgrade', 'enable', '0.2']);
-		assert.match(stderr, /without compression the store needs about \d+ bytes, but --quota-backend-bytes is 2097152/);
-	});
 });

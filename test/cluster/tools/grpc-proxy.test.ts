@@ -39,7 +39,7 @@ after(async () => {
 });
 
 const INVALID_TARGET = 'etcdserver: invalid downgrade target version';
-const ADVICE = '3.6: must be 0.1 or 0.2 or 0.3, an earlier release of quorate';
+const ADVICE = '3.6: no version is a valid target: to return to the previous release, restart each member with it (docs/how-to/upgrades.md)';
 
 test("cluster: grpc-proxy: ctl shows an error's advice, from a member and on both paths through the proxy", async () => {
 	// The proxy's first call goes through its channel, and opens the fast path.

@@ -38,7 +38,7 @@ export const MAINTENANCE_COMMANDS: readonly Command[] = [
 	{
 		name: 'downgrade',
 		group: 'maintenance',
-		short: 'Prepares a cluster for a downgrade to the previous release',
+		short: "Provides etcdctl's downgrade commands; a rollback needs none of them",
 		commands: [
 			{
 				name: 'validate',

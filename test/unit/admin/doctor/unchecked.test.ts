@@ -173,18 +173,6 @@ test('upgrade: cluster: members whose client URLs serve only gRPC are checked at
 	assert.deepEqual(unseen, []);
 });
 
-test('upgrade: cluster: the plan warns that compression prevents a plain rollback, unless the members already support it', async () => {
-	const warns = async (version: string, protocol: number): Promise<boolean> =>
-		/a plain rollback .* is impossible/.test((await checkClusterUpgrade(portsOf({ version, protocol }))).plan?.join() ?? '');
-	assert.deepEqual([await warns('0.1.0', 2), await warns('0.2.0', 3), await warns('0.2.0', 5)], [true, true, false]);
-});
-
-test('upgrade: cluster: a build that reports an earlier release is described by its protocol version', async () => {
-	const described = async (protocol: number) => (await checkClusterUpgrade(portsOf({ version: '0.2.0', protocol }))).plan?.[0] ?? '';
-	assert.match(await described(5), /^versions: a1 0\.2\.0 \(protocol 5: a prerelease build of 0\.4\.0\), /);
-	assert.match(await described(3), /^versions: a1 0\.2\.0 \(protocol 3\), /);
-});
-
 for (const [what, changes, expected] of [
 	['the default timeouts', { options: { tuning: 'off', 'election-timeout': '1s' } }, true],
 	['--tuning=auto', { options: { tuning: 'auto', 'election-timeout': '1s' } }, false],

@@ -34,8 +34,7 @@ function clusterOf(versions: Readonly<Record<string, string>>): ClusterState {
 test('upgrade: data of an earlier version is accepted, data of a later one is rejected, and nothing is written', async () => {
 	const directory = await data();
 	const { findings, plan = [] } = await checkMemberUpgrade([`--data-dir=${directory}`], {});
-	assert.deepEqual([findings, plan.length], [[], 2]);
-	assert.match(plan[1] ?? '', /new values are compressed/);
+	assert.deepEqual([findings, plan.length], [[], 1]);
 	assert.match(plan[0] ?? '', /opens the data without converting it/);
 	const file = join(directory, 'member.json');
 	writeFileSync(file, readFileSync(file, 'utf8').replace('"format": 1', '"format": 2'));
@@ -61,11 +60,11 @@ test('upgrade: unknown and ignored options are reported', async () => {
 test('upgrade: members that are too old or too new are reported, and the leader is upgraded last', () => {
 	assert.ok(compareVersions('0.9.0', '0.10.0') < 0 && compareVersions('1.0.0-rc1', '1.0.0') === 0 && compareVersions('1.2.4', '1.2.3') > 0);
 	const judge = (version: string) => foundIn({ findings: judgeVersions(clusterOf({ m1: version }), '1.0.0') });
-	assert.deepEqual([judge('0.0.9'), judge('0.1.0'), judge('1.0.1')], [['critical memberTooOld m1'], [], ['warning olderThanMember m1']]);
-	const cluster = clusterOf({ m1: '0.1.0', m2: '0.1.0', m3: '1.0.0' });
+	assert.deepEqual([judge('0.8.9'), judge('0.9.0'), judge('1.0.1')], [['critical memberTooOld m1'], [], ['warning olderThanMember m1']]);
+	const cluster = clusterOf({ m1: '0.9.0', m2: '0.9.0', m3: '1.0.0' });
 	assert.match(upgradeSteps(cluster, '1.0.0')[1] ?? '', /^upgrade m2 and m1, one at a time/);
 	assert.deepEqual([...judgePause(cluster)], []);
-	assert.deepEqual(foundIn({ findings: [...judgePause(clusterOf({ m1: '0.1.0' }))] }), ['warning writesPause']);
+	assert.deepEqual(foundIn({ findings: [...judgePause(clusterOf({ m1: '0.9.0' }))] }), ['warning writesPause']);
 });
 
 test('upgrade: a member that reports no version counts as old only if another member is old', () => {

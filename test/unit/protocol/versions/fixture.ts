@@ -16,7 +16,7 @@ export const FOUNDING = {
 export class VersionStore {
 	readonly engine = new MemoryEngine(STORE_TREE_NAMES);
 
-	/** `versions` are the versions that m1, m2, ... publish. Undefined means none, as in older releases. */
+	/** `versions` are the versions that m1, m2, ... publish. Undefined means none. */
 	constructor(...versions: readonly (number | undefined)[]) {
 		this.engine.write((view) => bootstrap(view, FOUNDING, this.nextIndex() as Index));
 		versions.forEach((version, i) => {
@@ -32,7 +32,7 @@ export class VersionStore {
 		return this.engine.read(clusterVersions).downgradeTarget;
 	}
 
-	/** Simulates an entry that changes nothing, which is how an older release applies all version commands. */
+	/** Simulates an entry that changes nothing. */
 	nextIndex(): number {
 		this.#index += 1;
 		return this.#index;

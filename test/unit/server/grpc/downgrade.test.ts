@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { GRPC } from '../../../../src/base/error-codes.ts';
+import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
+import { downgradeInfo } from '../../../../src/server/grpc/downgrade-call.ts';
+import { encodePublish } from '../../../../src/state/members/commands.ts';
 import { FrontEndHarness } from './front-end-harness.ts';
 
 const { VALIDATE, ENABLE, CANCEL } = pb.DowngradeRequest.DowngradeAction;
@@ -17,28 +20,29 @@ async function open(t: TestContext) {
 	return { downgrade, worker: harness.worker };
 }
 
-test('maintenance: downgrade: only earlier releases are valid targets', async (t) => {
+test('maintenance: downgrade: no version is a valid target', async (t) => {
 	const { downgrade, worker } = await open(t);
 	for (const [action, version] of [
 		[VALIDATE, '3.6'],
 		[ENABLE, '3.6.0'],
 		[ENABLE, '0.4'],
 		[VALIDATE, '0.0'],
+		[VALIDATE, '0.1'],
+		[ENABLE, '0.2.0'],
 	] as const) {
 		assert.deepEqual(await downgrade(action, version), [GRPC.invalidArgument, 'etcdserver: invalid downgrade target version']);
 	}
 	assert.deepEqual(await downgrade(VALIDATE, 'three'), [GRPC.invalidArgument, 'etcdserver: wrong downgrade target version format']);
 	assert.equal((await downgrade(7, '0.1'))[0], GRPC.invalidArgument);
-	assert.deepEqual([await downgrade(VALIDATE, '0.1'), await downgrade(VALIDATE, '0.2.0')], [OK, OK]);
 	assert.deepEqual(worker.proposed, []);
 });
 
-test('maintenance: downgrade: no second downgrade can be enabled until the first is canceled', async (t) => {
-	const { downgrade } = await open(t);
-	const inProgress = [GRPC.failedPrecondition, 'etcdserver: cluster has a downgrade job in progress'];
-	assert.deepEqual(await downgrade(ENABLE, '0.1'), OK);
-	assert.deepEqual([await downgrade(ENABLE, '0.1'), await downgrade(VALIDATE, '0.1')], [inProgress, inProgress]);
-	assert.deepEqual([await downgrade(CANCEL), await downgrade(ENABLE, '0.1')], [OK, OK]);
+test('maintenance: downgrade: canceling clears a stored target', async (t) => {
+	const { downgrade, worker } = await open(t);
+	const body = encodePublish({ id: '', name: '', clientUrls: [], downgradeTo: 2 });
+	await new Promise((resolve) => worker.propose(COMMAND_KIND.publish, body, resolve));
+	assert.deepEqual(worker.reader.read(downgradeInfo), { enabled: true, targetVersion: 'protocol 2' });
+	assert.deepEqual([await downgrade(CANCEL), worker.reader.read(downgradeInfo)], [OK, {}]);
 });
 
 test('maintenance: downgrade: canceling succeeds when no downgrade is enabled', async (t) => {

@@ -5,7 +5,6 @@ import { test } from 'node:test';
 import { SeededRandom } from '../../../../src/base/random.ts';
 import { TREE } from '../../../../src/base/store-trees.ts';
 import { findCompactionHash } from '../../../../src/state/mvcc/compaction-hash.ts';
-import { decompressPage, HISTORY_START } from '../../../../src/state/mvcc/compression/decompression.ts';
 import { ValueCompressor } from '../../../../src/state/mvcc/compression/value-compressor.ts';
 import { getHistory, toUncompressed } from '../../../../src/state/mvcc/history.ts';
 import { useNodeZstd } from '../../../../src/storage/fs/zstd.ts';
@@ -96,17 +95,6 @@ test('mvcc: compression: HashKV and the hash of a compaction are those of the or
 test('mvcc: compression: the saved bytes are the difference to a store without compression', () => {
 	const [compressed, plain] = randomPair();
 	assert.equal(compressed.state().savedBytes, historyBytes(plain) - historyBytes(compressed));
-});
-
-test('mvcc: compression: after decompression, every record equals that of a store that never compressed', () => {
-	const [compressed, plain] = randomPair();
-	let next = HISTORY_START;
-	do {
-		next = compressed.write((view, state) => decompressPage(view, state, next));
-	} while (next !== HISTORY_START);
-	for (const tree of [TREE.history, TREE.meta]) {
-		assert.deepEqual(recordsOf(compressed, tree), recordsOf(plain, tree));
-	}
 });
 
 test('mvcc: compression: a dictionary is deleted with its last value, and stored again when it is needed', () => {
