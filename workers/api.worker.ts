@@ -41,7 +41,7 @@ export const open: OpenActor<'api'> = async (thread) => {
 	const { config, workerId, outbox, executor, announceServing } = thread;
 	const logger = openJsonLogger(config.logLevel, `api/${workerId}`, config.logging);
 	const readers = new LmdbReaders(config.dataDir, separateWalOf(config.dataDir)?.path);
-	const peers = await openPeerClient(thread, logger, (call, done) => executor.run(() => actor.callInReverse(call, done)));
+	const peers = await openPeerClient(thread, logger, (call, done) => executor.run(() => actor.worker.callInReverse(call, done)));
 	// The check runs before the actor exists, so that a member with a corrupt store does not report that it is ready.
 	const cancelCheck = workerId === 0 && config.initialCorruptCheck ? await checkStore(thread, readers, peers, logger) : null;
 	// The actor calls the features only when it handles a message, which is after this function has returned.
@@ -61,7 +61,7 @@ export const open: OpenActor<'api'> = async (thread) => {
 	const workers = new WorkerGroup({ name: config.dataDir, worker: workerId, workers: config.apiLanes });
 	const pools = openPools(thread, logger);
 	const closing = new AbortController();
-	const context = { ...thread, worker: actor, workers, pools, readers, peers, logger, closed: closing.signal };
+	const context = { ...thread, worker: actor.worker, workers, pools, readers, peers, logger, closed: closing.signal };
 	const features = await openFeatures(context);
 	followMemoryLimit(context, pools);
 	const close = async (): Promise<void> => {
@@ -72,14 +72,14 @@ export const open: OpenActor<'api'> = async (thread) => {
 		peers.close();
 		actor.close();
 	};
-	const metrics = () => [...features.metrics(), ...poolMetrics(pools)];
+	const metrics = () => [...actor.metrics(), ...features.metrics(), ...poolMetrics(pools)];
 	const { accept, leave, stopAccepting, finishCalls } = features;
 	return { actor, facts: null, afterIteration: null, metrics, accept, leave, stopAccepting, finishCalls, close };
 };
 
 /** The code of backups and of StatefulSets is loaded only if they are configured. */
 async function openFeatures(context: ApiContext) {
-	const { config, self, workerId, worker, readers } = context;
+	const { config, self, workerId, readers } = context;
 	let frontEnd: FrontEnd | null = null;
 	const migration = openMigrations(context);
 	const backups = config.backups && (await import('../src/services/backups/wiring.ts')).openBackups(config.backups, context, migration);
@@ -108,7 +108,7 @@ async function openFeatures(context: ApiContext) {
 		migration,
 		backups,
 		dashboard,
-		metrics: () => [worker, frontEnd, backups?.manager, migration, v2].flatMap((part) => part?.metrics() ?? []),
+		metrics: () => [frontEnd, backups?.manager, migration, v2].flatMap((part) => part?.metrics() ?? []),
 		accept: async (): Promise<void> => {
 			if (workerId === 0) {
 				guardDisk(context);

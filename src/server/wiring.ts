@@ -1,6 +1,6 @@
 /** What an API worker passes to the wiring.ts of each feature that it runs. */
 
-import type { ApiActor } from '../actors/api/api-actor.ts';
+import type { ActorWorker } from '../actors/api/worker.ts';
 import type { PeerClient } from '../net/peers/wiring.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
 import type { MemoryPools } from '../protocol/interfaces/memory-pool.ts';
@@ -9,7 +9,7 @@ import type { ActorContext } from '../runtime/threads/actor-thread.ts';
 import type { LmdbReaders } from '../storage/lmdb/reader-provider.ts';
 
 export interface ApiContext extends ActorContext<'api'> {
-	readonly worker: ApiActor;
+	readonly worker: ActorWorker;
 	readonly workers: WorkerGroup;
 	readonly pools: MemoryPools;
 	readonly readers: LmdbReaders;

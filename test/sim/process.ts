@@ -4,6 +4,7 @@
  */
 
 import { ApiActor } from '../../src/actors/api/api-actor.ts';
+import type { ActorWorker } from '../../src/actors/api/worker.ts';
 import type { StoreActor } from '../../src/actors/store/store-actor.ts';
 import { must } from '../../src/base/assert.ts';
 import { concatBytes } from '../../src/base/bytes.ts';
@@ -42,7 +43,7 @@ export class Process implements ProcessContext {
 	readonly dice;
 	readonly threads: readonly SimThread[];
 	readonly links: SimLinks;
-	readonly api: readonly ApiActor[];
+	readonly api: readonly ActorWorker[];
 	readonly environment: SimStoreEnvironment;
 	isUp = true;
 	pausedUntil = 0;
@@ -74,7 +75,7 @@ export class Process implements ProcessContext {
 			throw error;
 		}
 		this.environment = must(this.#actorContext.store, 'an open store');
-		this.api = [...this.#mailboxes.values()].flatMap(({ opened }) => (opened instanceof ApiActor ? [opened] : []));
+		this.api = [...this.#mailboxes.values()].flatMap(({ opened }) => (opened instanceof ApiActor ? [opened.worker] : []));
 		const counters = { input: newPoolCounters(), output: newPoolCounters() };
 		const shared = { links: this.links, store: this.environment, workers: new SimWorkerGroup(), counters, logger };
 		this.#services = this.api.map((worker, i) => openServices(memberContext, { worker, mailbox: this.mailboxAt(`api/${i}`), ...shared }));

@@ -1,7 +1,7 @@
 /** Creates the gRPC services of one simulated API worker, as server/transport/front-end.ts and workers/api.worker.ts do for a real one. */
 
 import { createHash } from 'node:crypto';
-import type { ApiActor } from '../../src/actors/api/api-actor.ts';
+import type { ActorWorker } from '../../src/actors/api/worker.ts';
 import { hexToId } from '../../src/base/bytes.ts';
 import { makeHeaderIds } from '../../src/protocol/etcdpb/response-header.ts';
 import type { Logger } from '../../src/protocol/interfaces/logger.ts';
@@ -39,7 +39,7 @@ export interface WorkerServices {
 }
 
 interface WorkerPorts {
-	readonly worker: ApiActor;
+	readonly worker: ActorWorker;
 	readonly mailbox: Mailbox;
 	readonly links: SimLinks;
 	readonly store: SimStoreEnvironment;

@@ -14,9 +14,9 @@ export const PLANTED_REPLICAS: readonly PlantedBug[] = [
 	{
 		name: 'replica-renews-without-leader',
 		about: 'a read replica acknowledges a lease renewal without forwarding it to the leader, so the lease expires early',
-		file: 'src/actors/api/api-actor.ts',
-		find: 'this.#leases.request(id, renew, done);',
-		replace: 'this.#leases.request(id, renew && !this.isReadReplica, (code, left, ttl) => done(code, renew ? ttl : left, ttl));',
+		file: 'src/actors/api/worker.ts',
+		find: 'this.#parts.leases.request(id, renew, done);',
+		replace: 'this.#parts.leases.request(id, renew && !this.isReadReplica, (code, left, ttl) => done(code, renew ? ttl : left, ttl));',
 		seedsMax: 600,
 		focus: 'replicas',
 	},

@@ -22,7 +22,7 @@ test("api: proposals: the command carries its origin, and settled delivers the s
 	const harness = new ApiHarness({ workerId: 3 });
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.propose(PUT, bytes('body'), done);
+	harness.actor.worker.propose(PUT, bytes('body'), done);
 	const { requestId, data } = harness.takeProposal();
 	const decoded = decodeCommand(data);
 	assert.deepEqual([decoded?.kind, decoded?.origin.slot, decoded?.origin.boot, decoded?.origin.requestId], [PUT, SELF, 77, requestId]);
@@ -35,7 +35,7 @@ test('api: proposals: each completes exactly once, despite duplicate messages', 
 	const harness = new ApiHarness();
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.propose(PUT, bytes('a'), done);
+	harness.actor.worker.propose(PUT, bytes('a'), done);
 	const { requestId } = harness.takeProposal();
 	harness.settled(1, [[requestId, 0, 'first']]);
 	harness.settled(2, [[requestId, 0, 'second']]);
@@ -48,14 +48,14 @@ test('api: proposals: a rejection by the store is passed on', () => {
 	const harness = new ApiHarness();
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.propose(PUT, bytes('a'), done);
+	harness.actor.worker.propose(PUT, bytes('a'), done);
 	harness.settled(1, [[harness.takeProposal().requestId, CODES.no_space.code, '']]);
 	assert.deepEqual(seen, [[CODES.no_space.code, '']]);
 });
 
 test('api: proposals: without a leader nothing is posted until there is one', () => {
 	const harness = new ApiHarness();
-	harness.actor.propose(PUT, bytes('a'), () => {});
+	harness.actor.worker.propose(PUT, bytes('a'), () => {});
 	harness.actor.endIteration();
 	harness.ticks(1);
 	assert.deepEqual(harness.take('propose'), []);
@@ -68,7 +68,7 @@ for (const name of ['no_leader', 'leader_changed', 'not_leader'] as const) {
 		const harness = new ApiHarness();
 		const { seen, done } = outcomes();
 		harness.leader(OTHER);
-		harness.actor.propose(PUT, bytes('a'), done);
+		harness.actor.worker.propose(PUT, bytes('a'), done);
 		const first = harness.takeProposal();
 		harness.refused(first.requestId, CODES[name].code);
 		assert.deepEqual(harness.take('propose'), [], 'no immediate retry');
@@ -83,7 +83,7 @@ for (const name of ['no_leader', 'leader_changed', 'not_leader'] as const) {
 test('api: proposals: while a leader is known, a rejected proposal is retried after a tick', () => {
 	const harness = new ApiHarness();
 	harness.leader(OTHER);
-	harness.actor.propose(PUT, bytes('a'), () => {});
+	harness.actor.worker.propose(PUT, bytes('a'), () => {});
 	harness.refused(harness.takeProposal().requestId, CODES.leader_changed.code);
 	harness.ticks(1);
 	assert.equal(harness.take('propose').length, 1);
@@ -92,7 +92,7 @@ test('api: proposals: while a leader is known, a rejected proposal is retried af
 test('api: proposals: a delayed rejection of the first attempt does not affect the second', () => {
 	const harness = new ApiHarness();
 	harness.leader(OTHER);
-	harness.actor.propose(PUT, bytes('a'), () => {});
+	harness.actor.worker.propose(PUT, bytes('a'), () => {});
 	const first = harness.takeProposal();
 	harness.refused(first.requestId, CODES.leader_changed.code);
 	harness.leader(SELF);
@@ -106,7 +106,7 @@ test('api: proposals: any other rejection by Raft is final', () => {
 	const harness = new ApiHarness();
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.propose(PUT, bytes('a'), done);
+	harness.actor.worker.propose(PUT, bytes('a'), done);
 	harness.refused(harness.takeProposal().requestId, CODES.too_many_requests.code);
 	assert.deepEqual(seen, [[CODES.too_many_requests.code, '']]);
 });
@@ -115,7 +115,7 @@ test('api: proposals: a missing response causes a timeout, which is not safe to 
 	const harness = new ApiHarness();
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.propose(PUT, bytes('a'), done);
+	harness.actor.worker.propose(PUT, bytes('a'), done);
 	harness.ticks(REQUEST_TICKS);
 	assert.equal(seen.length, 0);
 	harness.ticks(1);
@@ -127,7 +127,7 @@ test('api: proposals: the timeout error reports a leader failure if the request 
 	const harness = new ApiHarness();
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.propose(PUT, bytes('a'), done);
+	harness.actor.worker.propose(PUT, bytes('a'), done);
 	harness.ticks(1);
 	harness.leader(SELF);
 	harness.ticks(REQUEST_TICKS);
@@ -138,7 +138,7 @@ test('api: proposals: the timeout counts from the request, not from its last att
 	const harness = new ApiHarness();
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.propose(PUT, bytes('a'), done);
+	harness.actor.worker.propose(PUT, bytes('a'), done);
 	for (let i = 0; i < REQUEST_TICKS; i++) {
 		for (const { requestId } of harness.take('propose')) {
 			harness.refused(requestId, CODES.no_leader.code);
@@ -153,7 +153,7 @@ test('api: proposals: the timeout counts from the request, not from its last att
 test('api: proposals: a proposal that timed out while parked is not sent to the next leader', () => {
 	const harness = new ApiHarness();
 	const { seen, done } = outcomes();
-	harness.actor.propose(PUT, bytes('a'), done);
+	harness.actor.worker.propose(PUT, bytes('a'), done);
 	harness.ticks(REQUEST_TICKS + 1);
 	assert.deepEqual(seen, [[CODES.timeout.code, '']]);
 	harness.leader(OTHER);
@@ -164,9 +164,9 @@ test('api: limits: a request over the count limit is rejected immediately, witho
 	const harness = new ApiHarness({ requestsMax: 2 });
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.propose(PUT, bytes('a'), () => {});
-	harness.actor.awaitLinearizable(() => {});
-	harness.actor.propose(PUT, bytes('b'), done);
+	harness.actor.worker.propose(PUT, bytes('a'), () => {});
+	harness.actor.worker.awaitLinearizable(() => {});
+	harness.actor.worker.propose(PUT, bytes('b'), done);
 	assert.deepEqual(seen, [[CODES.too_many_requests.code, '']]);
 	assert.equal(harness.take('propose').length, 1);
 });
@@ -174,8 +174,8 @@ test('api: limits: a request over the count limit is rejected immediately, witho
 test('api: limits: a small write in flight does not hold back a write that needs most of the limit', () => {
 	const harness = new ApiHarness({ bytesMax: 100_000 });
 	harness.leader(OTHER);
-	harness.actor.propose(PUT, bytes('small'), () => {});
-	harness.actor.propose(PUT, new Uint8Array(90_000), () => {});
+	harness.actor.worker.propose(PUT, bytes('small'), () => {});
+	harness.actor.worker.propose(PUT, new Uint8Array(90_000), () => {});
 	assert.equal(harness.take('propose').length, 2);
 });
 
@@ -183,10 +183,10 @@ test('api: limits: a write beyond the limit on bytes waits for an earlier respon
 	const harness = new ApiHarness({ bytesMax: 100_000 });
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.propose(PUT, new Uint8Array(60_000), () => {});
+	harness.actor.worker.propose(PUT, new Uint8Array(60_000), () => {});
 	const first = harness.takeProposal();
-	harness.actor.propose(PUT, new Uint8Array(60_000), done);
-	harness.actor.propose(
+	harness.actor.worker.propose(PUT, new Uint8Array(60_000), done);
+	harness.actor.worker.propose(
 		PUT,
 		bytes('small'),
 		forCall({ isOver: false }, () => {}),
@@ -201,8 +201,8 @@ test('api: reads: all reads of an iteration share one ReadIndex request', () => 
 	const harness = new ApiHarness();
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.awaitLinearizable(done);
-	harness.actor.awaitLinearizable(done);
+	harness.actor.worker.awaitLinearizable(done);
+	harness.actor.worker.awaitLinearizable(done);
 	assert.equal(harness.wakes, 1, 'one iteration is scheduled');
 	harness.actor.endIteration();
 	harness.granted(harness.takeRead(), 0);
@@ -215,9 +215,9 @@ test('api: reads: all reads of an iteration share one ReadIndex request', () => 
 test('api: reads: a read that arrives after the end of an iteration starts a new round', () => {
 	const harness = new ApiHarness();
 	harness.leader(OTHER);
-	harness.actor.awaitLinearizable(() => {});
+	harness.actor.worker.awaitLinearizable(() => {});
 	harness.actor.endIteration();
-	harness.actor.awaitLinearizable(() => {});
+	harness.actor.worker.awaitLinearizable(() => {});
 	harness.actor.endIteration();
 	assert.equal(harness.take('read_index').length, 2);
 });
@@ -228,7 +228,7 @@ test('api: reads: a granted read waits for the store, unless its index is commit
 	harness.leader(OTHER);
 	harness.settled(5, [], 1, 4);
 	const completed = [4, 5].map((index) => {
-		harness.actor.awaitLinearizable(done);
+		harness.actor.worker.awaitLinearizable(done);
 		harness.actor.endIteration();
 		harness.granted(harness.takeRead(), index);
 		return seen.length;
@@ -243,7 +243,7 @@ test('api: reads: an index that was applied before this worker started needs no 
 	setApplied(harness.engines.get(1), 9);
 	harness.actor.start();
 	harness.leader(OTHER);
-	harness.actor.awaitLinearizable(done);
+	harness.actor.worker.awaitLinearizable(done);
 	harness.actor.endIteration();
 	harness.granted(harness.takeRead(), 9);
 	assert.deepEqual(seen, [[0, '']]);
@@ -254,7 +254,7 @@ test('api: reads: the store serves serializable gets after an uncommitted write,
 	const found = [];
 	harness.settled(5, [], 1, 4);
 	for (const key of ['a', 'b']) {
-		harness.actor.awaitApplied((_code, each) => found.push(each), bytes(key));
+		harness.actor.worker.awaitApplied((_code, each) => found.push(each), bytes(key));
 	}
 	harness.actor.endIteration();
 	assert.deepEqual(harness.posted.at(-1).keys, [bytes('a'), bytes('b')]);
@@ -268,8 +268,8 @@ test('api: reads: the store serves serializable gets after an uncommitted write,
 test('api: reads: a range among gets makes the store commit', () => {
 	const harness = new ApiHarness();
 	harness.settled(5, [], 1, 4);
-	harness.actor.awaitApplied(() => {}, bytes('a'));
-	harness.actor.awaitApplied(() => {});
+	harness.actor.worker.awaitApplied(() => {}, bytes('a'));
+	harness.actor.worker.awaitApplied(() => {});
 	harness.actor.endIteration();
 	assert.deepEqual(
 		harness.take('await_store').map(({ index, keys }) => [index, keys]),
@@ -281,7 +281,7 @@ test('api: reads: a rejected round is retried after a tick, not immediately', ()
 	const harness = new ApiHarness();
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.awaitLinearizable(done);
+	harness.actor.worker.awaitLinearizable(done);
 	harness.actor.endIteration();
 	harness.refused(harness.takeRead(), CODES.leader_changed.code);
 	assert.deepEqual(harness.take('read_index'), []);
@@ -294,7 +294,7 @@ test('api: reads: a round without a response is resent, and the response to the 
 	const harness = new ApiHarness({ readRepeatTicks: 2 });
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.awaitLinearizable(done);
+	harness.actor.worker.awaitLinearizable(done);
 	harness.actor.endIteration();
 	const first = harness.takeRead();
 	harness.ticks(2);
@@ -308,7 +308,7 @@ test('api: reads: a round without a response is resent, and the response to the 
 test('api: reads: reads without a response time out', () => {
 	const harness = new ApiHarness();
 	const { seen, done } = outcomes();
-	harness.actor.awaitLinearizable(done);
+	harness.actor.worker.awaitLinearizable(done);
 	harness.ticks(REQUEST_TICKS + 1);
 	assert.deepEqual(seen, [[CODES.timeout.code, '']]);
 	harness.leader(OTHER);
@@ -320,13 +320,13 @@ test('api: generations: a newer one is opened, and the old one closed, before an
 	harness.engines.set(2, storeAt(20));
 	harness.leader(OTHER);
 	let openAtResponse: readonly number[] = [];
-	harness.actor.propose(PUT, bytes('a'), () => {
+	harness.actor.worker.propose(PUT, bytes('a'), () => {
 		openAtResponse = [...harness.opened];
 	});
 	harness.settled(21, [[harness.takeProposal().requestId, 0, '']], 2);
 	assert.deepEqual(openAtResponse, [1, 2]);
 	assert.deepEqual(harness.closed, [1]);
-	assert.equal(harness.actor.applied, 21 as Index);
+	assert.equal(harness.actor.worker.applied, 21 as Index);
 });
 
 test('api: publication: worker 0 publishes once a leader is known, and serves once the store has applied it', () => {
@@ -337,9 +337,9 @@ test('api: publication: worker 0 publishes once a leader is known, and serves on
 	const decoded = decodeCommand(data);
 	assert.equal(decoded?.kind, COMMAND_KIND.publish);
 	assert.deepEqual(decodePublish(decoded?.body ?? bytes('')), { id: 'abc', name: 'one', clientUrls: ['http://c:1'] });
-	assert.equal(harness.actor.isServing, false);
+	assert.equal(harness.actor.worker.isServing, false);
 	harness.settled(1, [[requestId, 0, '']]);
-	assert.deepEqual([harness.actor.isServing, harness.serving], [true, 1]);
+	assert.deepEqual([harness.actor.worker.isServing, harness.serving], [true, 1]);
 });
 
 test('api: publication: it is retried until it has settled', () => {
@@ -386,16 +386,16 @@ test('api: publication: a rejected attempt backs off before it is retried', () =
 test('api: publication: the other workers serve as soon as a leader is known', () => {
 	const harness = new ApiHarness({ workerId: 1 });
 	harness.leader(NO_MEMBER);
-	assert.equal(harness.actor.isServing, false);
+	assert.equal(harness.actor.worker.isServing, false);
 	harness.leader(OTHER);
-	assert.equal(harness.actor.isServing, true);
+	assert.equal(harness.actor.worker.isServing, true);
 });
 
 test('api: status queries: the Raft status is returned, or null on timeout', () => {
 	const harness = new ApiHarness();
 	const seen: (number | null)[] = [];
-	harness.actor.queryStatus((status) => seen.push(status?.commit ?? null));
-	harness.actor.queryStatus((status) => seen.push(status?.commit ?? null));
+	harness.actor.worker.queryStatus((status) => seen.push(status?.commit ?? null));
+	harness.actor.worker.queryStatus((status) => seen.push(status?.commit ?? null));
 	const requestId = must(harness.take('query')[0], 'a query').requestId;
 	const status = { term: 0 as Term, leader: NO_MEMBER, last: 0 as Index, commit: 8 as Index, applied: 0 as Index };
 	harness.actor.receive({ kind: 'query_result', requestId, result: status });
@@ -407,10 +407,10 @@ test('api: leadership: a transfer succeeds when the target is leader, is rejecte
 	const harness = new ApiHarness();
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.moveLeader(SELF, 'manual', done);
+	harness.actor.worker.moveLeader(SELF, 'manual', done);
 	harness.leader(SELF);
-	harness.actor.moveLeader(OTHER, 'manual', done);
-	harness.actor.moveLeader(3 as Slot, 'manual', done);
+	harness.actor.worker.moveLeader(OTHER, 'manual', done);
+	harness.actor.worker.moveLeader(3 as Slot, 'manual', done);
 	assert.deepEqual(
 		harness.take('transfer_leader').map((message) => message.target),
 		[OTHER, 3],
@@ -427,7 +427,7 @@ test('api: leadership: a transfer without a target succeeds when any other membe
 	const harness = new ApiHarness();
 	const { seen, done } = outcomes();
 	harness.leader(SELF);
-	harness.actor.moveLeader(NO_MEMBER, 'manual', done);
+	harness.actor.worker.moveLeader(NO_MEMBER, 'manual', done);
 	harness.leader(SELF);
 	assert.equal(seen.length, 0);
 	harness.leader(OTHER);
@@ -441,7 +441,7 @@ test('api: leadership: a transfer to the leader itself succeeds at once, and rea
 	const harness = new ApiHarness();
 	const { seen, done } = outcomes();
 	harness.leader(SELF);
-	harness.actor.moveLeader(SELF, 'manual', done);
+	harness.actor.worker.moveLeader(SELF, 'manual', done);
 	assert.deepEqual([seen, harness.take('transfer_leader')], [[[0, '']], [{ kind: 'transfer_leader', target: SELF, reason: 'manual' }]]);
 });
 
@@ -450,11 +450,11 @@ test('api: drain: new requests are rejected, and those in flight complete', () =
 	const begun = outcomes();
 	const rejected = outcomes();
 	harness.leader(OTHER);
-	harness.actor.propose(PUT, bytes('a'), begun.done);
+	harness.actor.worker.propose(PUT, bytes('a'), begun.done);
 	const { requestId } = harness.takeProposal();
 	harness.actor.drain();
-	harness.actor.propose(PUT, bytes('late'), rejected.done);
-	harness.actor.awaitLinearizable(rejected.done);
+	harness.actor.worker.propose(PUT, bytes('late'), rejected.done);
+	harness.actor.worker.awaitLinearizable(rejected.done);
 	assert.deepEqual(
 		rejected.seen.map(([code]) => code),
 		Array(2).fill(CODES.stopped.code),
@@ -468,8 +468,8 @@ test('api: drain: requests that do not complete in time fail with stopped, which
 	const harness = new ApiHarness({ drainTicks: 3 });
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.propose(PUT, bytes('a'), done);
-	harness.actor.awaitLinearizable(done);
+	harness.actor.worker.propose(PUT, bytes('a'), done);
+	harness.actor.worker.awaitLinearizable(done);
 	harness.actor.drain();
 	harness.ticks(2);
 	assert.equal(seen.length, 0);

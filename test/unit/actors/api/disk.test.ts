@@ -29,13 +29,13 @@ test('api: disk: the disk is short below 2 MiB of free space, and stays short un
 test('api: disk: while storage is stalled, a proposed write times out and later requests are rejected without being proposed', () => {
 	const harness = new ApiHarness({ disk: DISK });
 	const codes: number[] = [];
-	const put = (): void => harness.actor.propose(COMMAND_KIND.put, new Uint8Array(1), (code) => codes.push(code));
+	const put = (): void => harness.actor.worker.propose(COMMAND_KIND.put, new Uint8Array(1), (code) => codes.push(code));
 	harness.leader(SELF);
 	harness.ticks(10);
 	put();
 	harness.actor.receive({ kind: 'storage_stall', milliseconds: 3_000 });
 	put();
-	harness.actor.awaitLinearizable((code) => codes.push(code));
+	harness.actor.worker.awaitLinearizable((code) => codes.push(code));
 	harness.ticks(REQUEST_TICKS + 1);
 	assert.deepEqual(codes, [CODES.storage_stalled.code, CODES.storage_stalled.code, CODES.timeout.code]);
 	assert.equal(harness.take('propose').length, 1);
@@ -45,7 +45,7 @@ test('api: disk: while storage is stalled, a proposed write times out and later 
 function waitingForStore(workerId = 0): ApiHarness {
 	const harness = new ApiHarness({ disk: DISK, workerId });
 	harness.settled(1, [], 1, 0);
-	harness.actor.awaitApplied(() => {});
+	harness.actor.worker.awaitApplied(() => {});
 	harness.actor.endIteration();
 	return harness;
 }
@@ -60,12 +60,12 @@ test('api: disk: a store that does not respond to the read of one worker counts 
 				actor.receive({ kind: 'storage_stall', milliseconds: milliseconds ?? assert.fail('the report changed nothing') });
 			}
 		}
-		return workers.map(({ actor }) => actor.disk.isStalled);
+		return workers.map(({ actor }) => actor.worker.disk.isStalled);
 	};
 	reading.ticks(49);
 	assert.deepEqual(relay(), [false, false]);
 	reading.ticks(1);
-	assert.equal(reading.actor.disk.isStalled, false);
+	assert.equal(reading.actor.worker.disk.isStalled, false);
 	assert.deepEqual(relay(), [true, true]);
 	reading.storeReady();
 	assert.deepEqual(relay(), [false, false]);
@@ -75,10 +75,10 @@ test('api: disk: if the raft actor is blocked too, a store that does not respond
 	const harness = waitingForStore();
 	const states = [54, 1].map((ticks) => {
 		harness.ticks(ticks);
-		return harness.actor.disk.isStalled;
+		return harness.actor.worker.disk.isStalled;
 	});
 	harness.storeReady();
-	assert.deepEqual([...states, harness.actor.disk.isStalled], [false, true, false]);
+	assert.deepEqual([...states, harness.actor.worker.disk.isStalled], [false, true, false]);
 });
 
 test('api: disk: a renewal that waits for the local store is resent to the next leader', () => {
@@ -86,7 +86,7 @@ test('api: disk: a renewal that waits for the local store is resent to the next 
 	const members = [OTHER, SELF].map((slot) => ({ slot, id: `a${slot}`, name: '', peerUrls: [`http://m${slot}:1`], clientUrls: [], learner: false }));
 	harness.engines.get(1)?.write((view) => bootstrap(view, { clusterId: 'c', members }, toIndex(1)));
 	harness.leader(SELF);
-	harness.actor.requestLease(7n, true, () => {});
+	harness.actor.worker.requestLease(7n, true, () => {});
 	harness.actor.endIteration();
 	harness.leader(OTHER);
 	harness.actor.endIteration();
@@ -100,8 +100,8 @@ test('api: disk: outstanding requests fail two seconds into a stall, and a propo
 	const harness = new ApiHarness({ disk: DISK, requestTicks: 70 });
 	const codes: number[] = [];
 	harness.leader(SELF);
-	harness.actor.propose(COMMAND_KIND.put, new Uint8Array(1), (code) => codes.push(code));
-	harness.actor.awaitLinearizable((code) => codes.push(code));
+	harness.actor.worker.propose(COMMAND_KIND.put, new Uint8Array(1), (code) => codes.push(code));
+	harness.actor.worker.awaitLinearizable((code) => codes.push(code));
 	harness.actor.receive({ kind: 'storage_stall', milliseconds: 3_000 });
 	harness.ticks(19);
 	assert.equal(codes.length, 0);

@@ -21,11 +21,11 @@ class Worker extends ApiHarness {
 	}
 
 	call(size = 0): void {
-		this.actor.awaitLeader(size, (code) => this.codes.push(code));
+		this.actor.worker.awaitLeader(size, (code) => this.codes.push(code));
 	}
 
 	put(): void {
-		this.actor.propose(COMMAND_KIND.put, bytes('a'), (code) => void this.codes.push(code));
+		this.actor.worker.propose(COMMAND_KIND.put, bytes('a'), (code) => void this.codes.push(code));
 	}
 }
 
@@ -90,7 +90,7 @@ test('api: leader wait: a stopping member fails an admitted write after one elec
 test('api: leader wait: the grace period of a tuned timeout delays the failure of calls and of watches', () => {
 	const worker = new Worker(ELECTION_TICKS);
 	const ended = [];
-	worker.actor.onLeaderless(() => ended.push('watch'));
+	worker.actor.worker.onLeaderless(() => ended.push('watch'));
 	worker.call();
 	worker.ticks(2 * ELECTION_TICKS);
 	assert.deepEqual(worker.codes, []);

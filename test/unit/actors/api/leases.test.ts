@@ -19,7 +19,7 @@ function openWorker(): { readonly harness: ApiHarness; readonly results: [number
 	const members = [OTHER, SELF, THIRD].map(member);
 	must(harness.engines.get(1), 'the store').write((view) => bootstrap(view, { clusterId: 'c', members }, toIndex(1)));
 	const results: [number, number, number][] = [];
-	const request = (id: bigint, renew = true): void => harness.actor.requestLease(id, renew, (...row) => results.push(row));
+	const request = (id: bigint, renew = true): void => harness.actor.worker.requestLease(id, renew, (...row) => results.push(row));
 	return { harness, results, request };
 }
 

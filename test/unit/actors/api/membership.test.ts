@@ -12,8 +12,8 @@ const OTHER = 1 as Slot;
 test("api: status queries: the members' progress is returned, or null on timeout", () => {
 	const harness = new ApiHarness();
 	const seen: unknown[] = [];
-	harness.actor.queryProgress((progress) => seen.push(progress));
-	harness.actor.queryProgress((progress) => seen.push(progress));
+	harness.actor.worker.queryProgress((progress) => seen.push(progress));
+	harness.actor.worker.queryProgress((progress) => seen.push(progress));
 	const query = must(harness.take('query')[0], 'a query');
 	assert.deepEqual([query.by, query.topic], ['api', 'progress']);
 	const result = [
@@ -28,9 +28,9 @@ test("api: status queries: the members' progress is returned, or null on timeout
 test('api: member status: a worker tracks whether its member is a learner', () => {
 	const harness = new ApiHarness();
 	harness.actor.receive({ kind: 'member_status_changed', learner: true });
-	assert.equal(harness.actor.isLearner, true);
+	assert.equal(harness.actor.worker.isLearner, true);
 	harness.actor.receive({ kind: 'member_status_changed', learner: false });
-	assert.equal(harness.actor.isLearner, false);
+	assert.equal(harness.actor.worker.isLearner, false);
 });
 
 test('api: membership: a change that meets an unapplied one is retried, as a membership entry', () => {
@@ -38,7 +38,7 @@ test('api: membership: a change that meets an unapplied one is retried, as a mem
 	const seen: number[] = [];
 	harness.leader(SELF);
 	harness.take('propose');
-	harness.actor.propose(COMMAND_KIND.remove_member, new Uint8Array(0), (code) => seen.push(code));
+	harness.actor.worker.propose(COMMAND_KIND.remove_member, new Uint8Array(0), (code) => seen.push(code));
 	const [first] = harness.take('propose');
 	assert.equal(first?.entryKind, ENTRY_KIND.membership);
 	harness.actor.receive({ kind: 'refused', requestId: must(first, 'a proposal').requestId, code: CODES.membership_pending.code });

@@ -15,7 +15,7 @@ test('api: promise barrier: requests beyond a quarter of the request limit do no
 	const harness = promisingLeader();
 	const served = [];
 	for (const request of [1, 2, 3]) {
-		harness.actor.awaitPromises(() => served.push(request));
+		harness.actor.worker.awaitPromises(() => served.push(request));
 		harness.iterate();
 	}
 	assert.deepEqual(served, [3]);
@@ -24,7 +24,7 @@ test('api: promise barrier: requests beyond a quarter of the request limit do no
 test('api: promise barrier: the loss of leadership ends the wait', (t) => {
 	const harness = promisingLeader();
 	const done = t.mock.fn();
-	harness.actor.awaitPromises(done);
+	harness.actor.worker.awaitPromises(done);
 	harness.iterate();
 	assert.equal(done.mock.callCount(), 0);
 	harness.leader(1, 2);

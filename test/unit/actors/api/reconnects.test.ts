@@ -10,7 +10,7 @@ function withForwardedPut() {
 	const harness = new ApiHarness();
 	const clientCall = { isOver: false };
 	harness.leader(OTHER);
-	harness.actor.propose(
+	harness.actor.worker.propose(
 		COMMAND_KIND.put,
 		Buffer.from('put'),
 		Object.assign(() => {}, { clientCall }),
@@ -43,7 +43,7 @@ test("api: reconnects: a read that waits for a former leader's index ends with t
 	const harness = new ApiHarness();
 	const codes = [];
 	harness.leader(OTHER);
-	harness.actor.awaitLinearizable((code) => codes.push(code));
+	harness.actor.worker.awaitLinearizable((code) => codes.push(code));
 	harness.iterate();
 	harness.actor.receive({ kind: 'read_granted', requestId: harness.takeRead(), index: 9 });
 	harness.settled(5);

@@ -30,7 +30,7 @@ class Worker extends ApiHarness {
 	}
 
 	propose(body: string, kind: CommandKind = COMMAND_KIND.put): void {
-		this.actor.propose(kind, bytes(body), (code, response) => this.seen.push([code, text(response)]));
+		this.actor.worker.propose(kind, bytes(body), (code, response) => this.seen.push([code, text(response)]));
 	}
 
 	/** Reports a batch that ends in a new term, which the store marks as urgent. */
@@ -198,7 +198,7 @@ test('api: retries: a member that is shutting down still completes a lost propos
 test('api: retries: a read that the leader change rejected is sent to the new leader without waiting for a tick', () => {
 	const worker = new Worker();
 	const codes: number[] = [];
-	worker.actor.awaitLinearizable((code) => codes.push(code));
+	worker.actor.worker.awaitLinearizable((code) => codes.push(code));
 	worker.actor.endIteration();
 	worker.refused(worker.takeRead(), CODES.leader_changed.code);
 	worker.leader(NO_MEMBER, 1);
@@ -225,7 +225,7 @@ for (const [reason, lose] of Object.entries(SECOND_ATTEMPTS)) {
 		const worker = new Worker();
 		const call = { isOver: false };
 		const codes: number[] = [];
-		worker.actor.propose(
+		worker.actor.worker.propose(
 			COMMAND_KIND.put,
 			bytes('b'),
 			forCall(call, (code: number) => codes.push(code)),

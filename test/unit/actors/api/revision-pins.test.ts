@@ -123,7 +123,7 @@ test('api: proposals: an executed proposal waits for its deferred response witho
 	const harness = new ApiHarness();
 	const seen: (readonly [number, string])[] = [];
 	harness.leader(1 as Slot);
-	harness.actor.propose(COMMAND_KIND.compact, bytes('a'), (code, response) => seen.push([code, text(response)]));
+	harness.actor.worker.propose(COMMAND_KIND.compact, bytes('a'), (code, response) => seen.push([code, text(response)]));
 	const { requestId } = harness.takeProposal();
 	harness.settled(1, [[requestId, RESPONSE_FOLLOWS, '']]);
 	harness.ticks(10 * REQUEST_TICKS);
@@ -138,7 +138,7 @@ test('api: proposals: a deferred response becomes a timeout when the store is re
 	const harness = new ApiHarness();
 	const seen: (readonly [number, string])[] = [];
 	harness.leader(1 as Slot);
-	harness.actor.propose(COMMAND_KIND.compact, bytes('a'), (code, response) => seen.push([code, text(response)]));
+	harness.actor.worker.propose(COMMAND_KIND.compact, bytes('a'), (code, response) => seen.push([code, text(response)]));
 	harness.settled(1, [[harness.takeProposal().requestId, RESPONSE_FOLLOWS, '']]);
 	harness.engines.set(2, storeAt(2));
 	harness.settled(2, [], 2);

@@ -16,14 +16,14 @@ for (const [limit, options] of [
 			const harness = new ApiHarness(options);
 			const { actor } = harness;
 			harness.leader(SELF);
-			actor.propose(COMMAND_KIND.put, new Uint8Array(1_000), () => {});
-			actor.propose(COMMAND_KIND.put, new Uint8Array(1_000), () => {});
+			actor.worker.propose(COMMAND_KIND.put, new Uint8Array(1_000), () => {});
+			actor.worker.propose(COMMAND_KIND.put, new Uint8Array(1_000), () => {});
 			harness.take('propose');
-			const context = { worker: actor, options: { maxTxnOps: 128, maxRequestBytes: 4_096 } };
+			const context = { worker: actor.worker, options: { maxTxnOps: 128, maxRequestBytes: 4_096 } };
 			const queue = new WaitQueue(Buffer.from('l'), new LocalKv(context, { identify: () => ANONYMOUS }, { isOver: true }));
 			queue[method]({ key: Buffer.from('l/2'), revision: 3 });
 			harness.settled(1, [[harness.takeProposal().requestId, 0, '']]);
-			assert.deepEqual([harness.take('propose'), actor.fullness], [[], 1]);
+			assert.deepEqual([harness.take('propose'), actor.worker.fullness], [[], 1]);
 		});
 	}
 }

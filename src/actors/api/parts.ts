@@ -1,0 +1,104 @@
+/** Creates the parts of the api actor, and connects them to each other and to the outbox. */
+import { COMMAND_KIND, entryKindOf } from '../../protocol/command.ts';
+import { list } from '../../state/members/table.ts';
+import { PendingQueries } from '../pending-queries.ts';
+import { Admission } from './admission.ts';
+import { commandEncoder } from './command-encoder.ts';
+import { NO_DISK, WorkerDisk } from './disk.ts';
+import { ElectionHistory, LeaderLogger } from './elections.ts';
+import { LeaseRequests } from './leases.ts';
+import { MemberStatus, Publication } from './member-status.ts';
+import type { ApiActorOptions, ApiActorPorts } from './options.ts';
+import { PromiseBarrier } from './promise-barrier.ts';
+import { PendingProposals } from './proposals.ts';
+import { PendingReads } from './reads.ts';
+import { RevisionPins } from './revision-pins.ts';
+import { WriteStages } from './stages.ts';
+import { StatusQueries } from './status-queries.ts';
+import { WorkerStore } from './store.ts';
+import { WorkerV2Watches } from './v2-watches.ts';
+import { Wakeup } from './wakeup.ts';
+import { WorkerWatches } from './watches.ts';
+
+export type ApiParts = Readonly<ReturnType<typeof openParts>>;
+
+interface ProposalParts {
+	readonly admission: Admission;
+	readonly status: MemberStatus;
+	readonly publication: Publication | null;
+}
+
+export function openParts(options: ApiActorOptions, ports: ApiActorPorts) {
+	const { workerId, selfSlot, leaderlessTicks, leaderlessGraceTicks = 0 } = options;
+	const { outbox } = ports;
+	const wakeup = new Wakeup(ports.executor);
+	const wake = (): void => wakeup.wake();
+	const store = new WorkerStore(ports.readers);
+	const admission = new Admission(options);
+	const publication = options.publication === null ? null : new Publication(options.publication, options.readRepeatTicks, ports.logger);
+	const status = new MemberStatus({ leaderlessTicks, leaderlessGraceTicks, publication, announceServing: ports.announceServing });
+	const reads = new PendingReads({ repeatTicks: options.readRepeatTicks, clock: ports.clock }, admission, store, outbox);
+	const queries = new PendingQueries(() => admission.nextId());
+	const statusQueries = new StatusQueries(admission, queries, outbox);
+	return {
+		wakeup,
+		store,
+		admission,
+		publication,
+		status,
+		reads,
+		queries,
+		statusQueries,
+		proposals: openProposals(options, ports, { admission, status, publication }),
+		promises: new PromiseBarrier(options, { store, requestReadIndex: () => reads.requestReadIndex(), wake }),
+		disk: new WorkerDisk(options.disk ?? NO_DISK, {
+			freeBytes: ports.freeBytes ?? (() => null),
+			storeWaitMilliseconds: () => reads.storeWaitTicks * (options.disk?.tickMilliseconds ?? 0),
+			reportStoreOverdue: (milliseconds) => outbox.post('raft', { kind: 'store_overdue', workerId, milliseconds }),
+		}),
+		stages: new WriteStages(
+			queries,
+			(message) => outbox.post('raft', message),
+			() => status.leaderView.role === 'leader',
+		),
+		leases: new LeaseRequests(admission, {
+			selfSlot,
+			leader: () => status.leaderView.leader,
+			post: (message) => outbox.post('store', message),
+			memberAt: (slot) => store.reader.read(list).find((member) => member.slot === slot) ?? null,
+			queryWitness: (readId, done) => statusQueries.query('witness', done, readId),
+			queryLeader: ports.queryLeader,
+			wake,
+		}),
+		pins: new RevisionPins((oldest) => outbox.post('store', { kind: 'revision_pinned', workerId, oldest }), options.disk?.tickMilliseconds),
+		watches: new WorkerWatches(workerId, {
+			post: (message) => outbox.post('watch', message, options.watchWorkerId),
+			revision: () => store.revision,
+			wake,
+		}),
+		v2Watches: new WorkerV2Watches({ read: (work) => store.reader.read(work), wake }),
+		elections: new ElectionHistory(),
+		/** Set only on worker 0, so that each leader change is logged once. */
+		leaderLogger: publication === null ? null : new LeaderLogger(ports.logger),
+	};
+}
+
+function openProposals(options: ApiActorOptions, { outbox }: ApiActorPorts, { admission, status, publication }: ProposalParts): PendingProposals {
+	const encode = commandEncoder(options);
+	return new PendingProposals(admission, {
+		send: (proposal, term) => {
+			const { kind } = proposal;
+			const requestId = admission.nextId(proposal.isEarlyAck);
+			const data = encode(proposal, term, requestId);
+			if (kind === COMMAND_KIND.publish) {
+				publication?.sent(requestId);
+			}
+			outbox.post('raft', { kind: 'propose', onlyTerm: null, requestId, entryKind: entryKindOf(kind), data });
+			return requestId;
+		},
+		hasLeader: () => status.hasLeader,
+		resend: (proposal, term, requestId) =>
+			outbox.post('raft', { kind: 'resend', requestId, entryKind: entryKindOf(proposal.kind), data: encode(proposal, term, requestId) }),
+		term: () => status.leaderView.term,
+	});
+}
