@@ -155,8 +155,8 @@ function actorOptions({ config, self, workerId, facts: { generation } }: ActorCo
 		watchWorkerId: workerId % config.watchLanes,
 		requestsMax: config.laneRequestsMax,
 		bytesMax: proposedBytesMax(config),
+		tickMilliseconds: config.heartbeatInterval,
 		disk: {
-			tickMilliseconds: config.heartbeatInterval,
 			measureTicks: ticks(DISK_MEASURE_MILLISECONDS),
 			stalledMilliseconds: STALLED_MILLISECONDS + config.electionTimeout,
 		},

@@ -49,6 +49,7 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, ex
 			slowApplyMilliseconds: config.warningApplyDuration,
 			compressesValues: config.valueCompression === 'zstd',
 			prefixesMax: config.metricsPrefixes,
+			largeDeletionKeys: null,
 			archivesLog: config.backups !== null && config.backups.logMs > 0,
 			maintenance: maintenanceOptions(config, () => withWalHeadroom(environment.headroomBytes(), walDirectory)),
 		},

@@ -41,6 +41,7 @@ export const open: OpenActor<'watch'> = async ({ config, self, workerId, facts, 
 			clock: processClock,
 			notifyStore,
 			pins: new RevisionPins(reportPin, config.heartbeatInterval),
+			history: null,
 		},
 	);
 	return {

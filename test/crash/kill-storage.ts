@@ -31,6 +31,7 @@ import { checkLogFile } from '../../src/storage/wal/files/log-check.ts';
 import { LOG_TREE_NAMES } from '../../src/storage/wal/layout.ts';
 import { reconcile } from '../../src/storage/wal/reconcile.ts';
 import { WalLogStore } from '../../src/storage/wal/segments/wal-log-store.ts';
+import { STORE_DEFAULTS } from '../support/fakes/actor-defaults.ts';
 import { CountedSlice } from '../support/fakes/counted-slice.ts';
 import { STOPPED_CLOCK } from '../support/fakes/idle-ports.ts';
 import { NO_MAINTENANCE } from '../support/fakes/no-maintenance.ts';
@@ -92,6 +93,7 @@ class StorageDriver {
 		);
 		this.#store = new StoreActor(
 			{
+				...STORE_DEFAULTS,
 				selfId: SELF_ID,
 				boot: 2,
 				apiWorkers: 1,
@@ -100,7 +102,16 @@ class StorageDriver {
 				electionTicks: 10,
 				maintenance: NO_MAINTENANCE,
 			},
-			{ outbox: outbox as never, environment: this.#environment, executor, slice: new CountedSlice(100), logger: SILENT, clock: STOPPED_CLOCK },
+			{
+				outbox: outbox as never,
+				environment: this.#environment,
+				defragmenter: this.#environment,
+				executor,
+				background: executor,
+				slice: new CountedSlice(100),
+				logger: SILENT,
+				clock: STOPPED_CLOCK,
+			},
 		);
 	}
 

@@ -24,6 +24,7 @@ import type { RaftConfig } from '../../src/raft/config.ts';
 import type { AnyActor } from '../../src/runtime/threads/host.ts';
 import { EngineLogStore } from '../../src/storage/wal/engine-log-store.ts';
 import { WalLogStore } from '../../src/storage/wal/segments/wal-log-store.ts';
+import { API_DEFAULTS, API_PORT_DEFAULTS, NO_DEFRAGMENTER, STORE_DEFAULTS } from '../support/fakes/actor-defaults.ts';
 import { CountedSlice } from '../support/fakes/counted-slice.ts';
 import { NO_MAINTENANCE } from '../support/fakes/no-maintenance.ts';
 import { bootstrapCommand, CLUSTER_ID, hasReadReplicaFlag } from './bootstrap.ts';
@@ -117,6 +118,7 @@ function openStore(context: ActorContext, mailbox: Mailbox): StoreActor {
 	);
 	context.store = environment;
 	const options = {
+		...STORE_DEFAULTS,
 		selfId: memberContext.id,
 		boot,
 		apiWorkers: memberContext.plan.lanes,
@@ -129,7 +131,9 @@ function openStore(context: ActorContext, mailbox: Mailbox): StoreActor {
 	return new StoreActor(options, {
 		outbox: mailbox.outbox as Outbox<'store'>,
 		environment,
+		defragmenter: NO_DEFRAGMENTER,
 		executor: mailbox,
+		background: mailbox,
 		clock: () => mailbox.thread.seconds,
 		slice: new CountedSlice(SWEEP_SLICE_RECORDS),
 		logger,
@@ -155,7 +159,11 @@ function openWatch({ memberContext, store }: ActorContext, mailbox: Mailbox): Wa
 		clock: () => mailbox.thread.seconds,
 		notifyStore: (kind) => outbox.post('store', { kind, workerId: 0 }),
 		batchTimer: { run: (work) => memberContext.timeline.after(BATCH_INTERVAL_MILLISECONDS * MILLISECOND, () => mailbox.run(work)) },
-		pins: new RevisionPins((oldest) => outbox.post('store', { kind: 'revision_pinned', workerId: memberContext.plan.lanes, oldest })),
+		pins: new RevisionPins(
+			(oldest) => outbox.post('store', { kind: 'revision_pinned', workerId: memberContext.plan.lanes, oldest }),
+			HEARTBEAT_MILLISECONDS,
+		),
+		history: null,
 	});
 }
 
@@ -200,7 +208,15 @@ function openRaft({ memberContext, dice, logger, boot, isUp }: ActorContext, mai
 			watchWorkers: WATCH_WORKERS,
 			tickSeconds: plan.tunes ? TUNING_TICK_SECONDS : 10 * TUNING_TICK_SECONDS,
 		},
-		{ outbox: mailbox.outbox as Outbox<'raft'>, random: dice.fork(), logger, marker, defer: later, clock: () => mailbox.thread.seconds },
+		{
+			outbox: mailbox.outbox as Outbox<'raft'>,
+			random: dice.fork(),
+			logger,
+			marker,
+			defer: later,
+			storage: null,
+			clock: () => mailbox.thread.seconds,
+		},
 	);
 }
 
@@ -220,6 +236,8 @@ function openApi({ memberContext, boot, store, logger, links }: ActorContext, ma
 	const { workerId } = mailbox.address;
 	return new ApiActor(
 		{
+			...API_DEFAULTS,
+			tickMilliseconds: HEARTBEAT_MILLISECONDS,
 			workerId,
 			boot,
 			selfSlot: slot,
@@ -234,6 +252,7 @@ function openApi({ memberContext, boot, store, logger, links }: ActorContext, ma
 			publication: workerId === 0 ? { id, name: `member-${slot}`, clientUrls: urls.map((url) => url.replace(/\d+$/, '2379')) } : null,
 		},
 		{
+			...API_PORT_DEFAULTS,
 			outbox: mailbox.outbox as Outbox<'api'>,
 			executor: mailbox,
 			clock: () => mailbox.thread.seconds,

@@ -28,9 +28,6 @@ export interface WorkerDiskPorts {
  */
 const RAFT_GRACE_MILLISECONDS = 500;
 
-/** For workers without a real disk. */
-export const NO_DISK: WorkerDiskOptions = { measureTicks: Number.POSITIVE_INFINITY, stalledMilliseconds: Number.POSITIVE_INFINITY };
-
 export class WorkerDisk implements DiskView {
 	roomBytes: number | null = null;
 	isShort = false;

@@ -1,10 +1,11 @@
 /** Creates the parts of the api actor, and connects them to each other and to the outbox. */
+import { WORKER_WATCH_STREAMS_MAX } from '../../base/limits.ts';
 import { COMMAND_KIND, entryKindOf } from '../../protocol/command.ts';
 import { list } from '../../state/members/table.ts';
 import { PendingQueries } from '../pending-queries.ts';
 import { Admission } from './admission.ts';
 import { commandEncoder } from './command-encoder.ts';
-import { NO_DISK, WorkerDisk } from './disk.ts';
+import { WorkerDisk } from './disk.ts';
 import { ElectionHistory, LeaderLogger } from './elections.ts';
 import { LeaseRequests } from './leases.ts';
 import { MemberStatus, Publication } from './member-status.ts';
@@ -29,7 +30,7 @@ interface ProposalParts {
 }
 
 export function openParts(options: ApiActorOptions, ports: ApiActorPorts) {
-	const { workerId, selfSlot, leaderlessTicks, leaderlessGraceTicks = 0 } = options;
+	const { workerId, selfSlot, leaderlessTicks, leaderlessGraceTicks, tickMilliseconds } = options;
 	const { outbox } = ports;
 	const wakeup = new Wakeup(ports.executor);
 	const wake = (): void => wakeup.wake();
@@ -51,9 +52,9 @@ export function openParts(options: ApiActorOptions, ports: ApiActorPorts) {
 		statusQueries,
 		proposals: openProposals(options, ports, { admission, status, publication }),
 		promises: new PromiseBarrier(options, { store, requestReadIndex: () => reads.requestReadIndex(), wake }),
-		disk: new WorkerDisk(options.disk ?? NO_DISK, {
-			freeBytes: ports.freeBytes ?? (() => null),
-			storeWaitMilliseconds: () => reads.storeWaitTicks * (options.disk?.tickMilliseconds ?? 0),
+		disk: new WorkerDisk(options.disk, {
+			freeBytes: ports.freeBytes,
+			storeWaitMilliseconds: () => reads.storeWaitTicks * tickMilliseconds,
 			reportStoreOverdue: (milliseconds) => outbox.post('raft', { kind: 'store_overdue', workerId, milliseconds }),
 		}),
 		stages: new WriteStages(
@@ -70,11 +71,12 @@ export function openParts(options: ApiActorOptions, ports: ApiActorPorts) {
 			queryLeader: ports.queryLeader,
 			wake,
 		}),
-		pins: new RevisionPins((oldest) => outbox.post('store', { kind: 'revision_pinned', workerId, oldest }), options.disk?.tickMilliseconds),
+		pins: new RevisionPins((oldest) => outbox.post('store', { kind: 'revision_pinned', workerId, oldest }), tickMilliseconds),
 		watches: new WorkerWatches(workerId, {
 			post: (message) => outbox.post('watch', message, options.watchWorkerId),
 			revision: () => store.revision,
 			wake,
+			streamsMax: WORKER_WATCH_STREAMS_MAX,
 		}),
 		v2Watches: new WorkerV2Watches({ read: (work) => store.reader.read(work), wake }),
 		elections: new ElectionHistory(),

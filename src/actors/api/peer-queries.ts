@@ -7,12 +7,11 @@ type PeerQuery = Extract<Inbox<'api'>, { kind: 'query' }>;
 export function describeMember({ requestId, topic, about }: PeerQuery, ports: ApiActorPorts, describeVersions: () => string): void {
 	const { executor, outbox, describe, describeBackups } = ports;
 	const respond = (json: string): void => executor.run(() => outbox.post('peer', { kind: 'query_result', requestId, result: json }));
-	const describeTopic = topic === 'backups' ? describeBackups && ((done: typeof respond) => describeBackups(about, done)) : describe;
 	if (topic === 'versions') {
 		respond(describeVersions());
-	} else if (describeTopic === undefined) {
-		respond('');
+	} else if (topic === 'backups') {
+		describeBackups(about, respond);
 	} else {
-		describeTopic(respond);
+		describe(respond);
 	}
 }

@@ -13,7 +13,6 @@ const LIFETIME_MILLISECONDS = 120_000;
 const EXTENDED_MILLISECONDS_MAX = 15 * 60_000;
 /** The store drops a pin that is not repeated within a minute. */
 const REPEAT_MILLISECONDS = 10_000;
-const DEFAULT_TICK_MILLISECONDS = 100;
 
 interface Pin {
 	readonly revision: number;
@@ -34,7 +33,7 @@ export class RevisionPins {
 	#now = 0;
 
 	/** `report` is called whenever the oldest pinned revision changes, with NO_PIN if there is none. */
-	constructor(report: (oldest: number) => void, tickMilliseconds = DEFAULT_TICK_MILLISECONDS) {
+	constructor(report: (oldest: number) => void, tickMilliseconds: number) {
 		this.#ticksFor = ticksOf(tickMilliseconds);
 		this.#report = report;
 	}

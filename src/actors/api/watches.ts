@@ -6,7 +6,7 @@
 import { assert, must } from '../../base/assert.ts';
 import { copyBytes } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { WATCH_ACK_BYTES, WORKER_WATCH_CREATES_MAX, WORKER_WATCH_STREAMS_MAX } from '../../base/limits.ts';
+import { WATCH_ACK_BYTES, WORKER_WATCH_CREATES_MAX } from '../../base/limits.ts';
 import { isCreatedResponse } from '../../protocol/etcdpb/watch-flags.ts';
 import type { MessagePage, StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import type { MemberWatches, WatchListener, WatchRequest, WatchStream } from '../../protocol/interfaces/watches.ts';
@@ -25,8 +25,8 @@ export interface WorkerWatchPorts {
 	readonly revision: () => number;
 	/** Schedules an iteration, which sends the acknowledgments. */
 	readonly wake: () => void;
-	/** Limit on concurrent streams. Defaults to the per-worker limit. */
-	readonly streamsMax?: number;
+	/** Limit on concurrent streams. */
+	readonly streamsMax: number;
 }
 
 export class WorkerWatches implements MemberWatches {
@@ -49,7 +49,7 @@ export class WorkerWatches implements MemberWatches {
 	}
 
 	open(listener: WatchListener): WatchStream | number {
-		if (this.#streams.size >= (this.ports.streamsMax ?? WORKER_WATCH_STREAMS_MAX)) {
+		if (this.#streams.size >= this.ports.streamsMax) {
 			return CODES.too_many_requests.code;
 		}
 		this.#counter += 1;

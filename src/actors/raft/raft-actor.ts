@@ -20,7 +20,7 @@ import type { RaftConfig } from '../../raft/config.ts';
 import { RaftCore } from '../../raft/core.ts';
 import type { FetchPurpose } from '../../raft/input.ts';
 import type { RaftRole } from '../../raft/output.ts';
-import { DEFAULT_PLACEMENT, type PlacementSettings } from '../../raft/placement/planner.ts';
+import type { PlacementSettings } from '../../raft/placement/planner.ts';
 import type { Entry } from '../../raft/state.ts';
 import { type Actor, type Outbox, postToAll } from '../actor.ts';
 import { Abstention, type AbstentionMarker, type MemberOrigin } from './abstention.ts';
@@ -34,8 +34,7 @@ import { WriteStages } from './write-stages.ts';
 export interface RaftActorOptions {
 	readonly config: RaftConfig;
 	readonly identity: MemberOrigin;
-	/** Defaults to the default priority, without automatic placement. */
-	readonly placement?: PlacementSettings;
+	readonly placement: PlacementSettings;
 	/** The initial membership command, used if the log and the store are empty. Null if this member does not bootstrap a cluster. */
 	readonly bootstrap: Uint8Array | null;
 	/** Number of API workers. Each is notified of role changes. */
@@ -43,7 +42,7 @@ export interface RaftActorOptions {
 	/** Number of watch workers. Each is notified of role changes. */
 	readonly watchWorkers: number;
 	/** Wall-clock length of a tick. Needed for metrics and for tuned timeouts, which the log stores in milliseconds. */
-	readonly tickSeconds?: number;
+	readonly tickSeconds: number;
 }
 
 export type Defer = (work: () => void) => () => void;
@@ -54,10 +53,10 @@ export interface RaftActorPorts {
 	readonly logger: Logger;
 	readonly clock: Clock;
 	readonly marker: AbstentionMarker;
-	/** Runs a task after a short delay, and returns a cancel function. If omitted, followers are sent each new commit index immediately. */
-	readonly defer?: Defer;
-	/** If set, storage stalls are reported to the API workers. `probe` tests the disk; it is null if a hung disk would block this thread too. */
-	readonly storage?: { readonly probe: DiskProbe | null };
+	/** Runs a task after a short delay, and returns a cancel function. If null, followers are sent each new commit index immediately. */
+	readonly defer: Defer | null;
+	/** Unless null, storage stalls are reported to the API workers. `probe` tests the disk; it is null if a hung disk would block this thread. */
+	readonly storage: { readonly probe: DiskProbe | null } | null;
 }
 
 export class RaftActor implements Actor<'raft'> {
@@ -94,17 +93,16 @@ export class RaftActor implements Actor<'raft'> {
 		this.#options = options;
 		this.#outbox = ports.outbox;
 		this.#random = ports.random;
-		this.#defer = ports.defer ?? null;
+		this.#defer = ports.defer;
 		this.#logger = ports.logger;
 		this.#stages = new WriteStages(ports.clock);
-		const tickMilliseconds = MILLISECONDS_PER_SECOND * (options.tickSeconds ?? 1);
+		const tickMilliseconds = MILLISECONDS_PER_SECOND * options.tickSeconds;
 		this.#tuning = new RaftTuning(options.config, tickMilliseconds, ports.logger);
 		const { self, boot } = options.config;
 		this.#abstention = new Abstention(options.identity, ports);
-		const settings = options.placement ?? DEFAULT_PLACEMENT;
-		this.#placement = new RaftPlacement({ self, boot, settings, tickMilliseconds }, ports);
-		this.#storage = ports.storage === undefined ? null : new StallDetector(tickMilliseconds, ports.storage.probe);
-		this.#meter = new RaftMeter(ports.clock, options.tickSeconds ?? 1);
+		this.#placement = new RaftPlacement({ self, boot, settings: options.placement, tickMilliseconds }, ports);
+		this.#storage = ports.storage === null ? null : new StallDetector(tickMilliseconds, ports.storage.probe);
+		this.#meter = new RaftMeter(ports.clock, options.tickSeconds);
 	}
 
 	/** The core starts once both `log_opened` and `store_opened` have arrived. */

@@ -17,13 +17,13 @@ import { BatchResponses } from './batch-responses.ts';
 import type { StorePorts, WorkerCounts } from './ports.ts';
 
 export interface CommitsOptions extends WorkerCounts {
-	/** True if the log archiver runs. It archives only the entries that it sees in LMDB, and cannot request a commit. Defaults to false. */
-	readonly archivesLog?: boolean;
+	/** True if the log archiver runs. It archives only the entries that it sees in LMDB, and cannot request a commit. */
+	readonly archivesLog: boolean;
 }
 
 export interface CommitsPorts extends StorePorts {
-	/** Absent if values are not compressed. */
-	readonly originals?: OriginalRecords | undefined;
+	/** Undefined if values are not compressed. */
+	readonly originals: OriginalRecords | undefined;
 }
 
 /** The store actor commits after serving this many gets, so that the API workers can serve further reads directly from LMDB. */
@@ -95,7 +95,7 @@ export class StoreCommits {
 		this.#ticksSinceCommit += 1;
 		this.#idleTicks += 1;
 		const { hasUncommitted, deferredBytes = PERIODIC_BYTES_MIN } = this.#ports.environment.engine;
-		const mayWait = deferredBytes < PERIODIC_BYTES_MIN && this.#idleTicks < this.#ticksPerSecond && this.#options.archivesLog !== true;
+		const mayWait = deferredBytes < PERIODIC_BYTES_MIN && this.#idleTicks < this.#ticksPerSecond && !this.#options.archivesLog;
 		if (!hasUncommitted || (this.#ticksSinceCommit >= this.#ticksPerSecond && !mayWait)) {
 			this.commit();
 		}

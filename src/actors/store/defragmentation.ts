@@ -4,7 +4,6 @@
  */
 import { type RequestId, workerIdOf } from '../../base/brand.ts';
 import type { DefragmentFailure } from '../../protocol/defragment-messages.ts';
-import type { Defragmenter } from '../../protocol/interfaces/store-environment.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import type { StorePorts } from './ports.ts';
 import type { ReaderMoves } from './reader-moves.ts';
@@ -47,16 +46,16 @@ export class StoreDefragmentation {
 			return;
 		}
 		this.#awaitedCompaction = null;
-		const failure = defragmenter?.beginCopy() ?? null;
-		if (defragmenter === undefined || failure !== null) {
+		const failure = defragmenter.beginCopy();
+		if (failure !== null) {
 			this.#finish(failure);
 		} else {
-			this.#schedule(defragmenter);
+			this.#schedule();
 		}
 	}
 
-	#schedule(defragmenter: Defragmenter): void {
-		const { executor, slice, mayRun, moves, announce } = this.#ports;
+	#schedule(): void {
+		const { defragmenter, executor, slice, mayRun, moves, announce } = this.#ports;
 		executor.run(() => {
 			if (!mayRun()) {
 				return;
@@ -64,7 +63,7 @@ export class StoreDefragmentation {
 			slice.begin();
 			const state = defragmenter.copySlice(slice);
 			if (state === 'copying') {
-				this.#schedule(defragmenter);
+				this.#schedule();
 			} else if (state === 'switched') {
 				moves.toCopy(announce, () => defragmenter.retireFormer(() => this.#finish(null)));
 			} else {

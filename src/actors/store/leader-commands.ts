@@ -37,8 +37,8 @@ export interface LeaderCommandsPorts {
 	/** NO_MEMBER while this member is not in its own members table. */
 	readonly slot: () => Slot;
 	readonly post: (message: Propose) => void;
-	/** Whether commands of this kind are allowed. A migration from etcd forbids compactions. If omitted, all are allowed. */
-	readonly isAllowed?: (kind: CommandKind) => boolean;
+	/** Whether commands of this kind are allowed. A migration from etcd forbids compactions. */
+	readonly isAllowed: (kind: CommandKind) => boolean;
 }
 
 export class LeaderCommands implements LeaderProposer {
@@ -66,7 +66,7 @@ export class LeaderCommands implements LeaderProposer {
 	propose(kind: CommandKind, body: Uint8Array, done: LeaderDone): boolean {
 		const term = this.leadingTerm;
 		const slot = this.#ports.slot();
-		if (term === null || slot === NO_MEMBER || this.#outstanding.size >= LEADER_COMMANDS_MAX || this.#ports.isAllowed?.(kind) === false) {
+		if (term === null || slot === NO_MEMBER || this.#outstanding.size >= LEADER_COMMANDS_MAX || !this.#ports.isAllowed(kind)) {
 			return false;
 		}
 		const requestId = this.nextRequestId();

@@ -14,11 +14,10 @@ export interface WorkerCounts {
 export interface StorePorts {
 	readonly outbox: Outbox<'store'>;
 	readonly environment: StoreEnvironment;
-	/** If omitted, Defragment requests have no effect. */
-	readonly defragmenter?: Defragmenter;
+	readonly defragmenter: Defragmenter;
 	readonly executor: Executor;
-	/** Runs background jobs such as the sweep and hashes. Defaults to `executor`. */
-	readonly background?: Executor;
+	/** Runs background jobs such as the sweep and hashes. */
+	readonly background: Executor;
 	readonly slice: WorkSlice;
 	readonly logger: Logger;
 	readonly clock: Clock;

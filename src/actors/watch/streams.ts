@@ -10,7 +10,6 @@ import {
 	WATCH_STREAM_UNACKED_BYTES_MAX,
 	WATCH_STREAM_UNACKED_BYTES_MIN,
 	WATCH_STREAMS_MAX,
-	WATCH_UNACKED_BYTES_MAX,
 	WATCHERS_MAX,
 	WATCHERS_PER_STREAM_MAX,
 } from '../../base/limits.ts';
@@ -32,7 +31,7 @@ export class WatchStreams {
 	readonly #clock: Clock;
 	readonly #unackedMax: number;
 
-	constructor(clock: Clock, unackedMax = WATCH_UNACKED_BYTES_MAX) {
+	constructor(clock: Clock, unackedMax: number) {
 		this.#unackedMax = unackedMax;
 		this.#clock = clock;
 	}

@@ -42,24 +42,24 @@ export interface WatchOptions extends FeedOptions, DeliveryOptions {
 	readonly generation: number;
 	/** Ticks between progress notifications for an idle `progress_notify` watcher. */
 	readonly progressTicks: number;
-	/** From the memory budget. Defaults to WATCH_UNACKED_BYTES_MAX. */
-	readonly unackedBytesMax?: number;
+	/** From the memory budget. */
+	readonly unackedBytesMax: number;
 }
 
 export interface WatchPorts {
 	readonly outbox: WatchOutbox;
-	/** Sends messages to the store actor. If omitted, the caller must send a `changed` message for every revision. */
-	readonly notifyStore?: NotifyStore;
+	/** Sends messages to the store actor. If null, the caller must send a `changed` message for every revision. */
+	readonly notifyStore: NotifyStore | null;
 	/** Delays the compaction sweep while large revisions are streamed. */
-	readonly pins?: WatchPins;
+	readonly pins: WatchPins | null;
 	readonly readers: ReaderProvider;
 	/** Runs the tasks that serve lagging watchers. */
 	readonly executor: Executor;
-	/** Runs its work after BATCH_INTERVAL_MILLISECONDS (batching.ts). If omitted, events are never held. */
-	readonly batchTimer?: Executor;
+	/** Runs its work after BATCH_INTERVAL_MILLISECONDS (batching.ts). If null, events are never held. */
+	readonly batchTimer: Executor | null;
 	readonly clock: Clock;
-	/** The source of events. Defaults to the store's history. */
-	readonly history?: (parts: FeedParts) => WatchHistory;
+	/** The source of events. If null, it is the store's history. */
+	readonly history: ((parts: FeedParts) => WatchHistory) | null;
 }
 
 /** Error strings in etcd's format. Clients may match on them. */
@@ -92,11 +92,11 @@ export class WatchActor implements Actor<'watch'> {
 		this.#streams = new WatchStreams(this.#clock, options.unackedBytesMax);
 		this.#meter = new WatchMeter(this.#clock);
 		const header = { ids: options.ids, revision: 0, term: 0 };
-		this.#delivery = new WatchDelivery(options, header, { streams: this.#streams, batchTimer: ports.batchTimer ?? null });
+		this.#delivery = new WatchDelivery(options, header, { streams: this.#streams, batchTimer: ports.batchTimer });
 		this.#progress = new WatchProgressTimer(options.progressTicks);
-		this.#subscription = ports.notifyStore === undefined ? null : new Subscription(ports.notifyStore);
+		this.#subscription = ports.notifyStore === null ? null : new Subscription(ports.notifyStore);
 		const parts = { readers: ports.readers, streams: this.#streams, delivery: this.#delivery, meter: this.#meter };
-		this.#feed = ports.history?.(parts) ?? new WatchFeed(options, parts, ports.pins ?? null);
+		this.#feed = ports.history?.(parts) ?? new WatchFeed(options, parts, ports.pins);
 		this.#scheduleCatchUp = schedulerOf(ports.executor, () => {
 			// This task serves only the lagging watchers. endIteration() serves the live ones.
 			this.#feed.catchUp();

@@ -9,7 +9,7 @@ import { must } from '../../base/assert.ts';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import type { EngineReader } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { WATCH_STREAMS_MAX } from '../../base/limits.ts';
+import { WATCH_STREAMS_MAX, WATCH_UNACKED_BYTES_MAX } from '../../base/limits.ts';
 import type { Metric } from '../../base/metric.ts';
 import { makeHeaderIds } from '../../protocol/etcdpb/response-header.ts';
 import type { Watches, WatchListener, WatchRequest, WatchStream } from '../../protocol/interfaces/watches.ts';
@@ -92,12 +92,22 @@ export class ProxyWatches implements Watches {
 		});
 		const outbox = { post: (_: 'api', message: Routes['watch']['api']): void => this.#streams.receive(message) };
 		this.#actor = new WatchActor(
-			{ ids: makeHeaderIds(0n, 0n), generation: 0, progressTicks: PROGRESS_TICKS, fragmentBytes: FRAGMENT_BYTES, sliceRecords: SLICE_RECORDS },
+			{
+				ids: makeHeaderIds(0n, 0n),
+				generation: 0,
+				progressTicks: PROGRESS_TICKS,
+				fragmentBytes: FRAGMENT_BYTES,
+				sliceRecords: SLICE_RECORDS,
+				unackedBytesMax: WATCH_UNACKED_BYTES_MAX,
+			},
 			{
 				outbox,
 				readers: { openGeneration: () => must<EngineReader>(null, 'a proxy has no store') },
 				executor: { run: (work) => void setImmediate(() => this.#iterate(work)) },
 				clock: () => performance.now() / MILLISECONDS_PER_SECOND,
+				notifyStore: null,
+				pins: null,
+				batchTimer: null,
 				history: (parts) => {
 					this.#history = new ProxyHistory(parts, {
 						links: this.links,

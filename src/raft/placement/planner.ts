@@ -21,8 +21,6 @@ export interface PlacementSettings {
 	readonly holdMilliseconds: number;
 }
 
-export const DEFAULT_PLACEMENT: PlacementSettings = { priority: DEFAULT_PRIORITY, isAutomatic: false, holdMilliseconds: 0 };
-
 export type RaftView = Pick<CoreStatus, 'membership' | 'commit' | 'applied' | 'isTransferring'>;
 
 interface Leadership {

@@ -45,7 +45,7 @@ const encoder = new TextEncoder();
 
 export function readCluster(view: ReadView): ClusterRecord | null {
 	const record = getJson<ClusterRecord>(view, TREE.members, CLUSTER_KEY);
-	// Records written by quorate 0.1.0 have no `joint` field.
+	// A stored record may lack the `joint` field.
 	return record === null ? null : { ...NOT_JOINT, ...record };
 }
 

@@ -4,7 +4,7 @@
  *
  *   'tenant:' name -> crc u32 | JSON (tenant.ts)
  *
- * Older releases ignore tenant commands. This is safe: limits are never enforced at apply time, so the keyspace stays the same on all members.
+ * Limits are never enforced at apply time, so the keyspace does not depend on the tenants.
  */
 import { copyBytes, equalBytes } from '../../base/bytes.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';

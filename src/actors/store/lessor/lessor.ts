@@ -36,8 +36,8 @@ export interface LessorOptions {
 export interface LessorPorts extends Omit<LessorRequestsPorts, 'confirmed'>, Pick<StorePorts, 'executor' | 'logger'> {
 	readonly commands: LeaderProposer;
 	readonly read: <T>(work: (view: ReadView) => T) => T;
-	/** True during a migration from etcd, which expires the leases itself. Afterward, every lease starts with its full TTL. Defaults to false. */
-	readonly isSuspended?: () => boolean;
+	/** True during a migration from etcd, which expires the leases itself. Afterward, every lease starts with its full TTL. */
+	readonly isSuspended: () => boolean;
 }
 
 /** The lessor's state for one term of leadership. */
@@ -98,7 +98,7 @@ export class Lessor {
 
 	/** Starts or stops the lessor according to `leadingTerm`. Called when the role or the applied term may have changed. */
 	followRole(): void {
-		const term = this.#ports.isSuspended?.() === true ? null : this.#ports.commands.leadingTerm;
+		const term = this.#ports.isSuspended() ? null : this.#ports.commands.leadingTerm;
 		if (term !== this.#term) {
 			this.#term = term;
 			this.#leadership = term === null ? null : new Leadership(this.#options);

@@ -11,6 +11,7 @@ import type { Propose } from '../../../../src/protocol/messages.ts';
 import type { Routes } from '../../../../src/protocol/routes.ts';
 import type { MemberRecord } from '../../../../src/state/members/record.ts';
 import { readStoreState, writeStoreState } from '../../../../src/state/mvcc/store-state.ts';
+import { API_DEFAULTS, API_PORT_DEFAULTS } from '../../../support/fakes/actor-defaults.ts';
 import { STOPPED_CLOCK } from '../../../support/fakes/idle-ports.ts';
 import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
@@ -52,6 +53,7 @@ export class ApiHarness {
 
 	constructor(options: Partial<ApiActorOptions> = {}) {
 		const all: ApiActorOptions = {
+			...API_DEFAULTS,
 			workerId: 0,
 			boot: 77,
 			selfSlot: SELF,
@@ -68,6 +70,7 @@ export class ApiHarness {
 			...options,
 		};
 		this.actor = new ApiActor(all, {
+			...API_PORT_DEFAULTS,
 			outbox: { post: (_to, message) => this.posted.push(message as Posted) },
 			executor: {
 				run: () => {

@@ -6,11 +6,12 @@ import { type Slot, toIndex } from '../../../../src/base/brand.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import { bootstrap } from '../../../../src/state/members/table.ts';
+import { API_DEFAULTS } from '../../../support/fakes/actor-defaults.ts';
 import { ApiHarness, REQUEST_TICKS, SELF } from './api-harness.ts';
 
 const MIB = 2 ** 20;
 const OTHER = 1 as Slot;
-const DISK = { tickMilliseconds: 100, measureTicks: 1, stalledMilliseconds: 3_000 };
+const DISK = { measureTicks: 1, stalledMilliseconds: 3_000 };
 
 test('api: disk: the disk is short below 2 MiB of free space, and stays short until 16 MiB are free', () => {
 	const freeMebibytes = [3, 1, 3, 15, 16, 3];
@@ -53,7 +54,7 @@ function waitingForStore(workerId = 0): ApiHarness {
 test('api: disk: a store that does not respond to the read of one worker counts as stalled on all workers at once, until it responds', () => {
 	const reading = waitingForStore(1);
 	const workers = [new ApiHarness({ disk: DISK }), reading];
-	const detector = new StallDetector(DISK.tickMilliseconds, null);
+	const detector = new StallDetector(API_DEFAULTS.tickMilliseconds, null);
 	const relay = (): boolean[] => {
 		for (const milliseconds of reading.take('store_overdue').map((message) => detector.storeOverdue(message))) {
 			for (const { actor } of workers) {

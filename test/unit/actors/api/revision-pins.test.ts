@@ -82,7 +82,7 @@ test('store: pinned revisions: a physical compaction gets its response once the 
 
 test('api: pinned revisions: the oldest pinned revision is reported whenever it changes', () => {
 	const reported: number[] = [];
-	const pins = new RevisionPins((oldest) => reported.push(oldest));
+	const pins = new RevisionPins((oldest) => reported.push(oldest), 100);
 	const first = pins.pin(7);
 	const same = pins.pin(7);
 	const newer = pins.pin(9);

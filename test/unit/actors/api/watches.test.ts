@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { WorkerWatches } from '../../../../src/actors/api/watches.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
-import { WATCH_ACK_BYTES, WORKER_WATCH_CREATES_MAX } from '../../../../src/base/limits.ts';
+import { WATCH_ACK_BYTES, WORKER_WATCH_CREATES_MAX, WORKER_WATCH_STREAMS_MAX } from '../../../../src/base/limits.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../../src/protocol/etcdpb/long-id.ts';
 import type { WatchRequest, WatchStream } from '../../../../src/protocol/interfaces/watches.ts';
@@ -40,6 +40,7 @@ class Harness {
 	readonly posted: Routes['api']['watch'][] = [];
 	wakes = 0;
 	readonly watches = new WorkerWatches(3, {
+		streamsMax: WORKER_WATCH_STREAMS_MAX,
 		post: (message) => this.posted.push(message),
 		revision: () => 7,
 		wake: () => {

@@ -14,6 +14,7 @@ import type { PeerMessage } from '../../../../src/raft/message.ts';
 import type { PlacementReport, TransferReason } from '../../../../src/raft/placement/report.ts';
 import { ENTRY_KIND, type Membership } from '../../../../src/raft/state.ts';
 import { append as appendRequest } from '../../../paper/lone-member.ts';
+import { RAFT_DEFAULTS } from '../../../support/fakes/actor-defaults.ts';
 import { STOPPED_CLOCK } from '../../../support/fakes/idle-ports.ts';
 import { bySlot, report } from '../../raft/placement/reports.ts';
 
@@ -69,12 +70,13 @@ class Harness {
 
 	constructor(config = CONFIG) {
 		this.actor = new RaftActor(
-			{ config, identity: IDENTITY, bootstrap: BOOTSTRAP, apiWorkers: 2, watchWorkers: 1 },
+			{ ...RAFT_DEFAULTS, config, identity: IDENTITY, bootstrap: BOOTSTRAP, apiWorkers: 2, watchWorkers: 1 },
 			{
 				outbox: { post: (to, message, workerId = 0) => this.#note(to, message, workerId) },
 				random: new SeededRandom(1),
 				clock: STOPPED_CLOCK,
 				marker: NOT_ABSTAINING,
+				defer: null,
 				storage: { probe: null },
 				logger: { log: (level, message, fields) => this.logged.push([level, message, fields]), isEnabled: () => true },
 			},
@@ -441,9 +443,11 @@ test('raft actor: with automatic tuning, the silence of a leader is reported in 
 		random: { below: () => 0 },
 		clock: STOPPED_CLOCK,
 		marker: NOT_ABSTAINING,
+		defer: null,
+		storage: null,
 		logger: { log: () => {}, isEnabled: () => false },
 	};
-	const actor = new RaftActor({ config, identity: IDENTITY, bootstrap: null, apiWorkers: 1, watchWorkers: 1 }, ports);
+	const actor = new RaftActor({ ...RAFT_DEFAULTS, config, identity: IDENTITY, bootstrap: null, apiWorkers: 1, watchWorkers: 1 }, ports);
 	actor.receive(LOG_OPENED);
 	actor.receive({ ...STORE_OPENED, membership: membershipOf([1, 2, 3], 0) });
 	for (let tick = 0; tick < 100; tick++) {

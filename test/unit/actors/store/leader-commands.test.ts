@@ -13,7 +13,7 @@ class Subject {
 	readonly posted: Propose[] = [];
 	readonly outcomes: LeaderOutcome[] = [];
 	slot = 2 as Slot;
-	readonly commands = new LeaderCommands({ boot: 7, slot: () => this.slot, post: (message) => this.posted.push(message) });
+	readonly commands = new LeaderCommands({ boot: 7, slot: () => this.slot, post: (message) => this.posted.push(message), isAllowed: () => true });
 
 	/** The leader of term 3, with an entry of that term applied. */
 	static leading(): Subject {

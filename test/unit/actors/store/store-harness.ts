@@ -16,6 +16,7 @@ import { ENTRY_KIND, type EntryKind } from '../../../../src/raft/state.ts';
 import { ANONYMOUS } from '../../../../src/state/auth/identity.ts';
 import { encodeBootstrap } from '../../../../src/state/members/commands.ts';
 import { appliedPoint } from '../../../../src/state/mvcc/store-state.ts';
+import { NO_DEFRAGMENTER, STORE_DEFAULTS } from '../../../support/fakes/actor-defaults.ts';
 import { CountedSlice } from '../../../support/fakes/counted-slice.ts';
 import { NO_MAINTENANCE } from '../../../support/fakes/no-maintenance.ts';
 import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
@@ -115,6 +116,7 @@ export class StoreHarness {
 		const executor = { run: (work: () => void) => this.steps.push(work) };
 		this.actor = new StoreActor(
 			{
+				...STORE_DEFAULTS,
 				selfId: SELF,
 				boot: BOOT,
 				apiWorkers,
@@ -128,7 +130,9 @@ export class StoreHarness {
 			{
 				outbox: outbox as never,
 				environment: this.environment,
+				defragmenter: NO_DEFRAGMENTER,
 				executor,
+				background: executor,
 				slice: new CountedSlice(500),
 				logger,
 				clock: () => this.clock.shift() ?? 0,

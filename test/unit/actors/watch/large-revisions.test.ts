@@ -20,7 +20,7 @@ const LIMITS = { recordsMax: 10, bytesMax: 1_000 };
 /** Creates a watcher of all keys on stream 1. */
 function start(request: object = {}, pins: number[] = []): WatchHarness {
 	const options = { revisionLimits: LIMITS, pageLimits: LIMITS, fragmentBytes: 8_000 };
-	const harness = new WatchHarness(options, (subject) => subject.raw(PUT_ALL), { pins: new RevisionPins((oldest) => pins.push(oldest)) });
+	const harness = new WatchHarness(options, (subject) => subject.raw(PUT_ALL), { pins: new RevisionPins((oldest) => pins.push(oldest), 100) });
 	harness.create(1, 'k', { ...ALL, ...request });
 	harness.events(1);
 	return harness;

@@ -5,7 +5,7 @@ import { WatchActor, type WatchOptions, type WatchPorts } from '../../../../src/
 import type { Term } from '../../../../src/base/brand.ts';
 import type { Engine, EngineReader } from '../../../../src/base/engine.ts';
 import { getOrInsert } from '../../../../src/base/get-or-insert.ts';
-import { WATCH_SLICE_RECORDS } from '../../../../src/base/limits.ts';
+import { WATCH_SLICE_RECORDS, WATCH_UNACKED_BYTES_MAX } from '../../../../src/base/limits.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
@@ -125,13 +125,24 @@ export class WatchHarness {
 		this.#engines = new Map([[1, this.subject.engine]]);
 		before(this.subject);
 		this.actor = new WatchActor(
-			{ ids: makeHeaderIds(0xc1n, 0xa1n), generation: 1, progressTicks: 10, fragmentBytes: 2 ** 20, sliceRecords: WATCH_SLICE_RECORDS, ...options },
+			{
+				ids: makeHeaderIds(0xc1n, 0xa1n),
+				generation: 1,
+				progressTicks: 10,
+				fragmentBytes: 2 ** 20,
+				sliceRecords: WATCH_SLICE_RECORDS,
+				unackedBytesMax: WATCH_UNACKED_BYTES_MAX,
+				...options,
+			},
 			{
 				outbox: { post: (_to, message, workerId = 0) => this.#record(message, workerId) },
 				readers: { openGeneration: (generation) => this.#openGeneration(generation) },
 				executor: { run: (work) => this.#tasks.push(work) },
 				batchTimer: { run: (work) => this.batchTimers.push(work) },
 				clock: STOPPED_CLOCK,
+				notifyStore: null,
+				pins: null,
+				history: null,
 				...ports,
 			},
 		);

@@ -8,6 +8,7 @@ import { executeCommand } from '../../../../src/actors/store/command-execution.t
 import type { Index, RequestId, Slot, Term } from '../../../../src/base/brand.ts';
 import { EMPTY_BYTES } from '../../../../src/base/bytes.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
+import { WORKER_WATCH_STREAMS_MAX } from '../../../../src/base/limits.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { COMMAND_KIND, type CommandKind } from '../../../../src/protocol/command.ts';
 import { makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
@@ -24,6 +25,7 @@ import type { MemberRecord } from '../../../../src/state/members/record.ts';
 import { KeyCounts } from '../../../../src/state/mvcc/key-counts.ts';
 import { LEASES } from '../../../../src/state/mvcc/lease-tree.ts';
 import { currentRevision, readStoreState, writeStoreState } from '../../../../src/state/mvcc/store-state.ts';
+import { EXECUTION_DEFAULTS } from '../../../support/fakes/actor-defaults.ts';
 import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 export const CLUSTER_ID = 'abc';
@@ -161,6 +163,7 @@ export class MemoryWorker implements ApiWorker {
 	}
 
 	readonly watches = new WorkerWatches(0, {
+		streamsMax: WORKER_WATCH_STREAMS_MAX,
 		post: (message) => this.watchPosts.push(message),
 		revision: () => this.reader.read(currentRevision),
 		wake: () => setImmediate(() => this.watches.flush()),
@@ -190,6 +193,7 @@ export class MemoryWorker implements ApiWorker {
 			const ids = makeHeaderIds(BigInt(`0x${CLUSTER_ID}`), BigInt(`0x${MEMBER_IDS[0]}`));
 			const executed = executeCommand(
 				{
+					...EXECUTION_DEFAULTS,
 					view,
 					state,
 					index: this.applied,

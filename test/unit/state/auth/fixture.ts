@@ -1,4 +1,5 @@
 /** An in-memory store that executes auth and key commands under a given identity, as a member's store does. */
+
 import assert from 'node:assert/strict';
 import { type ExecutionContext, executeCommand } from '../../../../src/actors/store/command-execution.ts';
 import { type Index, toIndex, toTerm } from '../../../../src/base/brand.ts';
@@ -12,6 +13,7 @@ import { type AuthTable, AuthTableCache } from '../../../../src/state/auth/auth-
 import { type Identity, MEMBER_IDENTITY } from '../../../../src/state/auth/identity.ts';
 import { PERMISSION } from '../../../../src/state/auth/operations.ts';
 import { readStoreState, writeStoreState } from '../../../../src/state/mvcc/store-state.ts';
+import { EXECUTION_DEFAULTS } from '../../../support/fakes/actor-defaults.ts';
 import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 export const ROOT_USER = 'root';
@@ -54,6 +56,7 @@ export class AuthStore {
 			const state = readStoreState(view);
 			const index: Index = toIndex(this.#applied);
 			const context: ExecutionContext = {
+				...EXECUTION_DEFAULTS,
 				view,
 				state,
 				index,
