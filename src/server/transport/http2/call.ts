@@ -35,6 +35,29 @@ export interface CallOptions {
 	readonly openedAt: number;
 }
 
+/** A call moves only forward through these states, and may skip any. `responded_early` follows only `receiving`. */
+type CallState =
+	/** The client may send more of its request. */
+	| 'receiving'
+	/** END_STREAM has arrived, but some of the request still waits for memory or for a time slice. */
+	| 'buffered'
+	/** The whole request has been read. */
+	| 'serving'
+	/** The call has its status, but the client has not sent END_STREAM. Further data is dropped. */
+	| 'responded_early'
+	/** The call has its status, and the rest of its response waits to be written. */
+	| 'responded'
+	/** The response has been written, or the stream was reset. */
+	| 'closed';
+
+/** The backpressure on the response. It is independent of CallState, because a call can send while it receives, and has output after its status. */
+type OutputState =
+	| 'open'
+	/** `send` has returned false, and the service waits for `drained`. Only `#maybeUnblock`, which calls `drained`, may return to `open`. */
+	| 'blocked'
+	/** Blocked, and the response holds a page of a streamed message. */
+	| 'paging';
+
 export class H2Call implements RpcCall, RpcStream, H2Stream {
 	readonly streamId: number;
 	readonly deadline: number;
@@ -54,18 +77,12 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	#handled: Uint8Array | null = null;
 	#received = 0;
 	#messages = 0;
-	/** True once END_STREAM has arrived. */
-	#isRead = false;
-	#isReading = true;
-	#hasResponded = false;
-	#isOver = false;
+	#state: CallState = 'receiving';
+	#output: OutputState = 'open';
+	/** False if the call is known not to write, so that it does not count toward the write latency. */
 	#mayWrite = true;
-	/** True if `send` returned false and the service is waiting for `drained`. Must be cleared only by `#maybeUnblock`, which calls `drained`. */
-	#isBlocked = false;
 	/** Null until the first streamed message. */
 	#queue: ResponseQueue | null = null;
-	/** True while the response holds a page of a streamed message. */
-	#hasPage = false;
 	#evictionCode = CODES.stream_evicted.code;
 	#whenSent: (() => void) | null = null;
 	#whenCanceled: (() => void) | null = null;
@@ -80,13 +97,13 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		this.response = new H2Response(options.streamId, options.sendWindow, usesGzip(fields), this.metadata('content-type'));
 	}
 
-	/** True once the client has sent END_STREAM. */
+	/** True once the client has sent END_STREAM, or the stream has closed. */
 	get isRequestRead(): boolean {
-		return this.#isRead;
+		return this.#state !== 'receiving' && this.#state !== 'responded_early';
 	}
 
 	get isHeavy(): boolean {
-		return this.#hasPage;
+		return this.#output === 'paging';
 	}
 
 	get isPendingUnary(): boolean {
@@ -94,7 +111,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	}
 
 	get isReading(): boolean {
-		return this.#isReading;
+		return this.#state === 'receiving' || this.#state === 'buffered';
 	}
 
 	/** The number of complete request messages received. */
@@ -105,7 +122,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	// ---- Interface for the service
 
 	get isOver(): boolean {
-		return this.#isOver || this.#hasResponded;
+		return this.#state === 'responded' || this.#state === 'responded_early' || this.#state === 'closed';
 	}
 
 	/** A client may read its streams one after another. They therefore wait only at the cap, which is raised in that case (blocked-streams.ts). */
@@ -175,8 +192,10 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 			return false;
 		}
 		this.#sendNow(message);
-		this.#isBlocked ||= this.response.bytes > H2_STREAM_UNSENT_BYTES_MAX;
-		return !this.#isBlocked;
+		if (this.response.bytes > H2_STREAM_UNSENT_BYTES_MAX) {
+			this.#block();
+		}
+		return this.#output === 'open';
 	}
 
 	sendStreamed(message: StreamedMessage): boolean {
@@ -185,7 +204,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 			return this.send(EMPTY_BYTES);
 		}
 		this.#method?.meter?.sent(message.bytes);
-		this.#isBlocked = true;
+		this.#block();
 		this.#queue ??= this.#openQueue();
 		this.#queue.add(message);
 		return false;
@@ -213,16 +232,18 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 
 	/** Receives bytes[lo, hi), which must not be modified afterward. Returns false if the body does not match content-length. */
 	receive(bytes: Uint8Array, lo: number, hi: number, isEnd: boolean): boolean {
-		if (this.#isRead) {
+		if (this.isRequestRead) {
 			return true;
 		}
 		this.#received += hi - lo;
-		this.#isRead = isEnd;
+		if (isEnd) {
+			this.#state = this.#state === 'receiving' ? 'buffered' : 'responded';
+		}
 		const { contentLength } = this.#options;
 		if (contentLength !== null && (this.#received > contentLength || (isEnd && this.#received < contentLength))) {
 			return false;
 		}
-		if (this.isOver || !this.#isReading) {
+		if (this.isOver) {
 			return true;
 		}
 		if (isEnd && this.#receiveWhole(bytes, lo, hi)) {
@@ -259,17 +280,17 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 
 	/** Called at shutdown. Aborts a streaming call whose client has not half-closed, such as a lease keep-alive. Other calls may finish. */
 	stop(): void {
-		if (this.#events !== null && !this.#isRead) {
+		if (this.#events !== null && this.#state === 'receiving') {
 			this.#abort(CODES.stopped.grpc, CODES.stopped.text);
 		}
 	}
 
 	/** Called when either side resets the stream or the connection closes. */
 	cancel(): void {
-		if (this.#isOver) {
+		if (this.#state === 'closed') {
 			return;
 		}
-		const hadResponded = this.#hasResponded;
+		const hadResponded = this.isOver;
 		if (!hadResponded) {
 			this.#recordEnd(GRPC.canceled);
 		}
@@ -283,7 +304,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	}
 
 	closed(): void {
-		this.#isOver = true;
+		this.#stopReading('closed');
 		this.#queue?.close();
 		this.#releaseRequest();
 		this.#whenSent?.();
@@ -292,7 +313,9 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 
 	/** Called after part of the buffered response has been written. */
 	written(): void {
-		this.#hasPage &&= this.response.bytes > 0;
+		if (this.response.bytes === 0) {
+			this.#endPage();
+		}
 		this.#inviteInput();
 		if (this.#queue?.isEmpty === false) {
 			this.#queue.resume();
@@ -303,9 +326,21 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 
 	// ---- Internals
 
+	#block(): void {
+		if (this.#output === 'open') {
+			this.#output = 'blocked';
+		}
+	}
+
+	#endPage(): void {
+		if (this.#output === 'paging') {
+			this.#output = 'blocked';
+		}
+	}
+
 	#maybeUnblock(): void {
-		if (this.#isBlocked && 2 * this.response.bytes <= H2_STREAM_UNSENT_BYTES_MAX) {
-			this.#isBlocked = false;
+		if (this.#output === 'blocked' && 2 * this.response.bytes <= H2_STREAM_UNSENT_BYTES_MAX) {
+			this.#output = 'open';
 			if (!this.isOver) {
 				this.#events?.drained();
 			}
@@ -319,7 +354,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 			slice: this.#ports.slice,
 			isBusy: () => this.response.bytes > 0,
 			write: (pieces, { messageBytes }) => {
-				this.#hasPage = true;
+				this.#output = 'paging';
 				this.response.pushParts(pieces, messageBytes);
 				this.#ports.outbox.enqueue(this);
 			},
@@ -332,10 +367,10 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	#interrupt(cause: number): void {
 		const code = cause === CODES.stream_evicted.code ? this.#evictionCode : cause;
 		const { grpc, text } = failureOf(code);
-		const hadResponded = this.#hasResponded;
-		this.#hasResponded = true;
+		const hadResponded = this.isOver;
+		this.#becomeResponded();
 		this.#ports.outbox.unsentChanged(this.isHeavy ? 0 : -this.response.bytes);
-		this.#hasPage = false;
+		this.#endPage();
 		// Only a read fails with read_interrupted, so that code identifies a read-only transaction.
 		this.response.interrupt(endOf(grpc, text), code === CODES.read_interrupted.code || isRepeatable(this.metadata(':path')));
 		this.#queue?.close();
@@ -363,7 +398,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		if (request === null || request.length > this.#options.messageBytesMax) {
 			return false;
 		}
-		this.#stopReading();
+		this.#stopReading('serving');
 		this.#messages = 1;
 		method.meter?.received(request.length);
 		this.#handled = request;
@@ -378,7 +413,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 			message: (bytes) => this.#onMessage(bytes),
 			caughtUp: () => this.#caughtUp(),
 			setTimed: (isTimed) => {
-				this.readDeadline = isTimed ? this.#ports.now() + this.#options.readMilliseconds : Number.POSITIVE_INFINITY;
+				this.readDeadline = isTimed && this.isReading ? this.#ports.now() + this.#options.readMilliseconds : Number.POSITIVE_INFINITY;
 				this.#ports.ledger.readDeadlineChanged(this);
 			},
 			abort: (status, message) => this.#abort(status, message),
@@ -391,7 +426,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	}
 
 	#caughtUp(): void {
-		if (this.#isRead) {
+		if (this.isRequestRead) {
 			this.#endOfRequest();
 		} else {
 			this.#inviteInput();
@@ -401,7 +436,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	/** Extends the stream's window, unless the next message waits for memory, or the client does not read the responses to its earlier ones. */
 	#inviteInput(): void {
 		const unsentMessages = this.response.messages + (this.#queue?.length ?? 0);
-		if (this.#isRead || !this.#isReading || this.#input?.isCaughtUp === false || unsentMessages > STREAM_UNSENT_MESSAGES_MAX) {
+		if (this.#state !== 'receiving' || this.#input?.isCaughtUp === false || unsentMessages > STREAM_UNSENT_MESSAGES_MAX) {
 			return;
 		}
 		const increment = this.receiveWindow.invite(this.#input?.missingBytes ?? 0);
@@ -431,7 +466,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		if (this.isOver) {
 			return;
 		}
-		this.#stopReading();
+		this.#stopReading('serving');
 		if (this.#input?.hasPartialMessage === true) {
 			this.#abort(GRPC.unknown, 'unexpected EOF');
 		} else if (this.#events !== null) {
@@ -469,7 +504,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	}
 
 	#finish(end: ResponseEnd | null, responseBytes = this.response.bytes): void {
-		this.#hasResponded = true;
+		this.#becomeResponded();
 		this.#recordEnd(end?.status ?? GRPC.ok, responseBytes);
 		this.#releaseRequest();
 		if (this.#queue === null) {
@@ -500,16 +535,21 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		}
 	}
 
-	/** Data that arrives later is dropped. */
-	#stopReading(): void {
-		if (this.#isReading) {
-			this.#isReading = false;
-			this.#ports.ledger.requestRead(this);
+	#becomeResponded(): void {
+		if (!this.isOver) {
+			this.#stopReading(this.#state === 'receiving' ? 'responded_early' : 'responded');
 		}
 	}
 
+	/** Enters a state in which data is dropped and the read timeout does not apply. */
+	#stopReading(next: Exclude<CallState, 'receiving' | 'buffered'>): void {
+		if (this.isReading) {
+			this.#ports.ledger.requestRead(this);
+		}
+		this.#state = next;
+	}
+
 	#releaseRequest(): void {
-		this.#stopReading();
 		if (this.#input !== null) {
 			this.#ports.deferred.delete(this);
 			this.#input.close();
