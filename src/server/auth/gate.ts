@@ -56,11 +56,11 @@ export class Gate {
 		const { path, access } = this.#checks;
 		const { audit } = access;
 		const serve: GatedUnary = (request, call, identity) => {
-			const admitted = (found: Identity): void => {
+			const pass = (found: Identity): void => {
 				const audited = audit === null ? call : new AuditedCall(audit, { path, request, found, from: call.remoteAddress }, call);
 				method.handle(request, audited, found);
 			};
-			this.#checks.admit({ request, peer: call, identity }, { admitted, refused: ({ grpc, text }) => call.fail(grpc, text) });
+			this.#checks.admit({ request, peer: call, identity }, { pass, fail: (status, message) => call.fail(status, message) });
 		};
 		const enter: GatedUnary = (request, call, identity) => {
 			if (this.#isLeaderless && this.#requiresLeader(call)) {

@@ -23,10 +23,13 @@ import { exposureOf, type Permission, permissionOf } from './permissions.ts';
 import type { AuthView } from './tokens.ts';
 import type { Exposure } from './v2-root.ts';
 
-/** Receives the result of the checks. At most one method is called, once. A refusal has already been written to the audit log. */
+/**
+ * Receives the result of the checks, as a request does from the later gates (grpc/gated-request.ts). The checks reserve nothing, so a call that has
+ * ended meanwhile is dropped instead of passed. A refusal has already been written to the audit log.
+ */
 export interface Verdict {
-	admitted(identity: Identity): void;
-	refused(failure: Failure): void;
+	pass(identity: Identity): void;
+	fail(status: number, message: string): void;
 }
 
 export interface Incoming {
@@ -71,7 +74,8 @@ export class RequestChecks {
 			} else if (typeof found !== 'number' && mayCatchUp) {
 				this.access.freshness.catchUp(incoming.request.length, () => this.admit(incoming, verdict, false));
 			} else {
-				verdict.refused(this.refuse(incoming, found, authorized));
+				const { grpc, text } = this.refuse(incoming, found, authorized);
+				verdict.fail(grpc, text);
 			}
 		});
 	}
@@ -137,7 +141,7 @@ export class RequestChecks {
 
 	#throttle(incoming: Incoming, identity: Identity, verdict: Verdict): void {
 		// A write must not start after its client has given up.
-		const proceed = (): void => (incoming.peer.isOver === true ? undefined : verdict.admitted(identity));
+		const proceed = (): void => (incoming.peer.isOver === true ? undefined : verdict.pass(identity));
 		if (this.#chargedKeys === null || !this.#tenants.isOn) {
 			proceed();
 			return;
@@ -145,7 +149,7 @@ export class RequestChecks {
 		this.#tenants.pace(identity, this.#chargedKeys(incoming.request), proceed, (refusal) => {
 			const text = refusalText(refusal);
 			this.audit(incoming, identity, text);
-			verdict.refused({ grpc: GRPC.resourceExhausted, text });
+			verdict.fail(GRPC.resourceExhausted, text);
 		});
 	}
 }

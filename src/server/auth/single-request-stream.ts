@@ -85,7 +85,10 @@ export class SingleRequestStream extends GatedStream<SingleRequestEvents> {
 	}
 
 	#admit(request: Uint8Array): void {
-		this.checks.admit({ request, peer: this }, { admitted: (identity) => this.#open(request, identity), refused: (failure) => this.abort(failure) });
+		this.checks.admit(
+			{ request, peer: this },
+			{ pass: (identity) => this.#open(request, identity), fail: (grpc, text) => this.abort({ grpc, text }) },
+		);
 	}
 
 	#open(request: Uint8Array, identity: Identity): void {

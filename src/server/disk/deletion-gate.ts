@@ -12,11 +12,13 @@
 import type { EngineReader, ReadView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import type { SpaceReservation } from '../../protocol/disk-messages.ts';
-import type { ClientCall } from '../../protocol/interfaces/proposal-done.ts';
-import { type AuthContext, checkTxn } from '../../state/auth/check.ts';
+import type { AuthTableCache } from '../../state/auth/auth-table.ts';
+import { checkTxn } from '../../state/auth/check.ts';
 import { checkLeaseWrite } from '../../state/auth/check-lease.ts';
+import type { Identity } from '../../state/auth/identity.ts';
 import { type Deletion, DeletionCost, type FindPages } from '../../state/lease/deletion-cost.ts';
 import { hasRangeDeletion } from '../../state/lease/deletion-size.ts';
+import type { GatedRequest } from '../grpc/gated-request.ts';
 import { DISK_CHECK_MILLISECONDS } from './disk-guard.ts';
 import type { VoterDisks } from './voter-disks.ts';
 
@@ -36,16 +38,11 @@ export interface DeletionGatePorts {
 	readonly later: (milliseconds: number, work: () => void) => void;
 }
 
-export interface DeletionRequest {
+export interface PendingDeletion {
+	readonly request: GatedRequest;
 	readonly deletion: Deletion;
-	readonly call: ClientCall;
 	/** A deletion that the store will deny needs no space, and its sender must not learn how many keys it covers. */
 	readonly isPermitted: (view: ReadView) => boolean;
-	/** Must call `settled` once the outcome is known or the proposal has timed out. */
-	readonly propose: (settled: () => void) => void;
-	readonly refuse: (advice: string) => void;
-	/** Called if the call has ended, or has waited too long for other deletions. */
-	readonly drop: () => void;
 }
 
 interface Limit {
@@ -80,15 +77,17 @@ const MEBIBYTE = 2 ** 20;
 const NOTHING = (): void => {};
 
 /** Applies the same rules as the store (actors/store/command-execution.ts). */
-export function isDeletionPermitted(context: AuthContext, deletion: Deletion): boolean {
-	const { auth, identity, view } = context;
-	if (!auth.enabled) {
-		return true;
-	}
-	if (deletion.kind === 'lease_revoke') {
-		return checkLeaseWrite(auth, identity, view, deletion.id) === CODES.ok.code;
-	}
-	return checkTxn(context, { kind: 'txn', compares: [], success: [deletion], failure: [] }) === CODES.ok.code;
+export function permissionCheckOf(tables: AuthTableCache, identity: Identity, deletion: Deletion): PendingDeletion['isPermitted'] {
+	return (view) => {
+		const auth = tables.of(view);
+		if (!auth.enabled) {
+			return true;
+		}
+		if (deletion.kind === 'lease_revoke') {
+			return checkLeaseWrite(auth, identity, view, deletion.id) === CODES.ok.code;
+		}
+		return checkTxn({ auth, identity, view }, { kind: 'txn', compares: [], success: [deletion], failure: [] }) === CODES.ok.code;
+	};
 }
 
 export class DeletionGate {
@@ -122,46 +121,47 @@ export class DeletionGate {
 		return (deletion.kind === 'lease_revoke' || hasRangeDeletion(deletion)) && this.#findLimit() !== null;
 	}
 
-	admit(request: DeletionRequest, round = 1): void {
+	admit(pending: PendingDeletion, round = 1): void {
 		const limit = this.#findLimit();
-		if (limit === null || !this.#read(request.isPermitted)) {
-			request.propose(NOTHING);
+		if (limit === null || !this.#read(pending.isPermitted)) {
+			pending.request.pass();
 		} else {
-			this.#computeCost(request, { limit, round, cost: this.#read((view) => new DeletionCost(view, request.deletion)) });
+			this.#computeCost(pending, { limit, round, cost: this.#read((view) => new DeletionCost(view, pending.deletion)) });
 		}
 	}
 
 	/** Works in steps, so that the worker serves other requests meanwhile. */
-	#computeCost(request: DeletionRequest, check: Check): void {
+	#computeCost(pending: PendingDeletion, check: Check): void {
 		const { findPages, deletionBytesMax, later } = this.#ports;
 		const { cost, limit } = check;
 		this.#read((view) => cost.step(view, findPages));
 		if (cost.isComplete || cost.bytes > bytesMaxOf(limit)) {
-			this.#decide(request, check);
+			this.#decide(pending, check);
 		} else if (cost.keys >= VISITED_KEYS_MIN && deletionBytesMax() <= bytesMaxOf(limit)) {
-			request.propose(NOTHING);
+			pending.request.pass();
 		} else {
-			later(0, () => (request.call.isOver ? request.drop() : this.#computeCost(request, check)));
+			later(0, () => (pending.request.call.isOver ? drop(pending) : this.#computeCost(pending, check)));
 		}
 	}
 
 	/** The reports of the first round may predate a compaction, so only later ones justify a refusal. */
-	#decide(request: DeletionRequest, check: Check): void {
+	#decide(pending: PendingDeletion, check: Check): void {
 		const { cost, limit, round } = check;
 		const bytesMax = bytesMaxOf(limit);
 		const ownBytes = [...this.#reservations].reduce((sum, { bytes }) => sum + bytes, 0);
 		if (cost.bytes <= SPARE_BYTES) {
-			request.propose(NOTHING);
+			pending.request.pass();
 		} else if (ownBytes + cost.bytes <= bytesMax) {
-			this.#reserve(request, check);
+			this.#reserve(pending, check);
 		} else if (cost.bytes > bytesMax && round > 1) {
-			request.refuse(adviceFor(request.deletion, check));
+			const { grpc, text } = CODES.deletion_exceeds_disk;
+			pending.request.fail(grpc, `${text}: ${adviceFor(pending.deletion, check)}`);
 		} else {
-			this.#retry(request, round);
+			this.#retry(pending, round);
 		}
 	}
 
-	#reserve(request: DeletionRequest, { cost, limit, round }: Check): void {
+	#reserve(pending: PendingDeletion, { cost, limit, round }: Check): void {
 		const { reserve, voters } = this.#ports;
 		const reservation = { id: String(++this.#reservationCount), bytes: Math.ceil(cost.bytes) };
 		const release = (): void => {
@@ -173,20 +173,21 @@ export class DeletionGate {
 		reserve(reservation, (otherBytes) =>
 			voters.query(() => {
 				if (otherBytes !== null && otherBytes + cost.bytes <= bytesMaxOf(this.#findLimit() ?? limit)) {
-					request.propose(() => this.#afterFreshReports(release));
+					pending.request.hold(() => this.#afterFreshReports(release));
+					pending.request.pass();
 				} else {
 					release();
-					this.#retry(request, round);
+					this.#retry(pending, round);
 				}
 			}),
 		);
 	}
 
-	#retry(request: DeletionRequest, round: number): void {
+	#retry(pending: PendingDeletion, round: number): void {
 		if (round < ROUNDS_MAX) {
-			this.#afterFreshReports(() => (request.call.isOver ? request.drop() : this.admit(request, round + 1)));
+			this.#afterFreshReports(() => (pending.request.call.isOver ? drop(pending) : this.admit(pending, round + 1)));
 		} else {
-			request.drop();
+			drop(pending);
 		}
 	}
 
@@ -211,6 +212,11 @@ export class DeletionGate {
 	#read<T>(work: (view: ReadView) => T): T {
 		return this.#ports.reader().read(work);
 	}
+}
+
+/** For a deletion whose call has ended, or that has waited too long for other deletions. */
+function drop({ request }: PendingDeletion): void {
+	request.fail(CODES.too_many_requests.grpc, CODES.too_many_requests.text);
 }
 
 function bytesMaxOf({ usableBytes }: Limit): number {

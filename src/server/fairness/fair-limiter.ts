@@ -10,26 +10,30 @@
  */
 import { assert } from '../../base/assert.ts';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
+import { CODES } from '../../base/error-codes.ts';
 import { FAIR_LIGHT_REQUESTS, FAIR_WAITING_BYTES_MAX, FAIR_WAITING_MAX, FAIR_WINDOW_MAX, FAIR_WINDOW_MIN } from '../../base/limits.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
-import type { ServicePorts } from '../grpc/service-context.ts';
+import type { GatedRequest } from '../grpc/gated-request.ts';
+import { failWithCode, type ServicePorts } from '../grpc/service-context.ts';
 import { ConnectionQueues } from './connection-queues.ts';
 
-export interface FairRequest {
-	readonly call: { readonly connection: object; readonly isOver: boolean };
+interface Queued {
+	readonly request: GatedRequest;
+	readonly connection: object;
 	readonly bytes: number;
-	/** Starts the request. When the request completes, whether or not it succeeds, `FairLimiter.leave` must be called with `caller`. */
-	readonly begin: (caller: FairCaller) => void;
 }
 
 /** One client's requests in flight and in the queue. */
-export class FairCaller {
+class FairCaller {
 	readonly name: string;
-	readonly queues = new ConnectionQueues<FairRequest & { readonly connection: object }>();
+	/** Frees the slot of one request. All requests of the client share this function. */
+	readonly release: () => void;
+	readonly queues = new ConnectionQueues<Queued>();
 	inflight = 0;
 
-	constructor(name: string) {
+	constructor(name: string, leave: (caller: FairCaller) => void) {
 		this.name = name;
+		this.release = () => leave(this);
 	}
 
 	/** Requests in flight plus queued requests. */
@@ -60,7 +64,7 @@ const PAUSE_SECONDS_MAX = 0.01;
 
 export class FairLimiter {
 	readonly #clock: Clock;
-	readonly #later: ServicePorts['later'] | null;
+	readonly #later: ServicePorts['later'];
 	/** The clients with outstanding requests, plus the client that sent the latest request. */
 	readonly #callers = new Map<string, FairCaller>();
 	#last: FairCaller | null = null;
@@ -86,30 +90,27 @@ export class FairLimiter {
 	/** True during the first round after a pause. While a light client is active, heavy clients start no further requests in that round. */
 	#isRoundFull = false;
 
-	/** If `later` is null, heavy clients never pause. */
-	constructor(clock: Clock, later: ServicePorts['later'] | null = null) {
+	constructor(clock: Clock, later: ServicePorts['later']) {
 		this.#clock = clock;
 		this.#later = later;
 	}
 
-	/** Starts the request, or queues it. A queued request is dropped if its call ends first. Returns false if the queue is full. */
-	run(name: string, request: FairRequest): boolean {
+	/** Passes the request with a slot, or queues it, or refuses it if the queue is full. A queued request is dropped if its call ends first. */
+	admit(request: GatedRequest, name: string, bytes: number): void {
 		const caller = name === this.#last?.name ? this.#last : this.#switchTo(name);
 		// A burst of large writes that exceeds this queue waits in the API worker instead (actors/api/waiting-proposals.ts).
-		if ((caller.queues.size === 0 && this.#mayBegin(caller)) || this.#waitingBytes + request.bytes > FAIR_WAITING_BYTES_MAX) {
+		if ((caller.queues.size === 0 && this.#mayBegin(caller)) || this.#waitingBytes + bytes > FAIR_WAITING_BYTES_MAX) {
 			this.#begin(caller, request);
-			return true;
+		} else if (this.#waiting >= FAIR_WAITING_MAX) {
+			failWithCode(request, CODES.too_many_requests.code);
+		} else {
+			caller.queues.add({ request, connection: request.call.connection, bytes });
+			this.#waiting += 1;
+			this.#waitingBytes += bytes;
 		}
-		if (this.#waiting >= FAIR_WAITING_MAX) {
-			return false;
-		}
-		caller.queues.add({ ...request, connection: request.call.connection });
-		this.#waiting += 1;
-		this.#waitingBytes += request.bytes;
-		return true;
 	}
 
-	leave(caller: FairCaller): void {
+	#leave(caller: FairCaller): void {
 		assert(
 			caller.inflight > 0 && this.#inflight > 0,
 			() => `no request in flight: ${caller.name} has ${caller.inflight}, the total is ${this.#inflight}`,
@@ -136,7 +137,7 @@ export class FairLimiter {
 				this.#callers.delete(this.#last.name);
 			}
 		}
-		const caller = this.#callers.get(name) ?? new FairCaller(name);
+		const caller = this.#callers.get(name) ?? new FairCaller(name, (leaving) => this.#leave(leaving));
 		this.#callers.set(name, caller);
 		this.#last = caller;
 		return caller;
@@ -170,13 +171,14 @@ export class FairLimiter {
 		return !this.#isContested;
 	}
 
-	#begin(caller: FairCaller, { begin }: FairRequest): void {
+	#begin(caller: FairCaller, request: GatedRequest): void {
 		caller.inflight += 1;
 		this.#inflight += 1;
 		if (this.#isContested && this.#roundLeft === 0) {
 			this.#beginRound();
 		}
-		begin(caller);
+		request.hold(caller.release);
+		request.pass();
 	}
 
 	#beginRound(): void {
@@ -185,7 +187,7 @@ export class FairLimiter {
 		this.#roundLeft = this.#inflight;
 	}
 
-	/** Guards against reentry, because a request may complete synchronously and call `leave`. */
+	/** Guards against reentry, because a request may end synchronously and free its slot. */
 	#dispatch(): void {
 		if (this.#waiting > 0 && !this.#isDispatching) {
 			this.#isDispatching = true;
@@ -206,12 +208,14 @@ export class FairLimiter {
 			if (next === null || !this.#mayBegin(next)) {
 				return;
 			}
-			const request = next.queues.take(() => true);
-			assert(request !== null, () => `${next.name} has ${next.queues.size} queued requests, but none could be dequeued`);
+			const queued = next.queues.take(() => true);
+			assert(queued !== null, () => `${next.name} has ${next.queues.size} queued requests, but none could be dequeued`);
 			this.#waiting -= 1;
-			this.#waitingBytes -= request.bytes;
-			if (!request.call.isOver) {
-				this.#begin(next, request);
+			this.#waitingBytes -= queued.bytes;
+			if (queued.request.call.isOver) {
+				queued.request.end();
+			} else {
+				this.#begin(next, queued.request);
 			}
 		}
 	}
@@ -229,9 +233,9 @@ export class FairLimiter {
 		this.#isRoundFull = false;
 		const now = this.#clock();
 		const took = now - this.#roundBegan;
-		if (this.#later !== null && now < this.#lightUntil) {
+		if (now < this.#lightUntil) {
 			this.#window = FAIR_WINDOW_MIN;
-			this.#pause(took, this.#later);
+			this.#pause(took);
 			return;
 		}
 		// Ignore rounds whose number of requests was far from the current window, because they say nothing about that window size.
@@ -245,10 +249,10 @@ export class FairLimiter {
 		}
 	}
 
-	#pause(took: number, later: ServicePorts['later']): void {
+	#pause(took: number): void {
 		if (this.#waiting > 0 && !this.#isPaused && took > 0) {
 			this.#isPaused = true;
-			later(Math.ceil(Math.min(PAUSE_SECONDS_MAX, PAUSE_FACTOR * took) * MILLISECONDS_PER_SECOND), () => this.#endPause());
+			this.#later(Math.ceil(Math.min(PAUSE_SECONDS_MAX, PAUSE_FACTOR * took) * MILLISECONDS_PER_SECOND), () => this.#endPause());
 		}
 	}
 

@@ -1,16 +1,16 @@
 /**
- * Admits the KV requests that have passed the gate (auth/request-checks.ts), which has authorized them and applied their tenants' request rates.
- * Range, RangeStream and read-only transactions all take `admitRead`. docs/internals/life-of-a-request.md lists their waits.
+ * The gates (gated-request.ts) of a read that is authorized and within its tenants' request rates (auth/request-checks.ts). Range, RangeStream and
+ * read-only transactions all take `admitRead`. docs/internals/life-of-a-request.md lists their waits. Writes share load shedding and the queues' names.
  */
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
 import type { FoundKey, ReadDone } from '../../protocol/interfaces/api-worker.ts';
-import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import type { Operation, RangeOperation, TxnOperation } from '../../state/mvcc/operations.ts';
-import { callerName, type FairCaller, type FairLimiter, type FairRequest } from '../fairness/fair-limiter.ts';
+import { callerName, type FairLimiter } from '../fairness/fair-limiter.ts';
 import type { Request } from '../overload/overload-guard.ts';
 import { keysOfTxn } from '../tenants/charged-keys.ts';
+import { enterGates, type GatedCall, type GatedRequest, type RequestGate } from './gated-request.ts';
 import { failWithCode, type LimitedContext } from './service-context.ts';
 import { awaitSerializable } from './visibility.ts';
 
@@ -18,72 +18,81 @@ export interface AdmissionContext extends LimitedContext {
 	readonly reads: FairLimiter;
 }
 
-type Call = Pick<RpcCall, 'connection' | 'remoteAddress' | 'isOver' | 'fail'>;
-
 /** Determines the tenant of a request. */
-export interface Sender {
+interface Sender {
 	readonly identity: Identity;
-	/** Unset for a compaction. */
-	readonly operation?: Operation;
+	/** Null for a compaction. */
+	readonly operation: Operation | null;
 }
 
-interface ReadRequest extends Sender {
+interface ReadDetails extends Sender {
 	readonly operation: RangeOperation | TxnOperation;
 	/** The key of a simple get, which the store actor may look up. */
 	readonly lookupKey: Uint8Array | null;
+	readonly serve: (found: FoundKey | null) => void;
 }
 
+type Read = GatedRequest<ReadDetails>;
+
+const LINEARIZABLE_GATES: readonly RequestGate<AdmissionContext, Read>[] = [checkOverload, takeFairSlot, awaitReadIndex];
+const SERIALIZABLE_GATES: readonly RequestGate<AdmissionContext, Read>[] = [checkOverload, awaitOwnWrites];
 const SMALL_KEYS_MAX = 100;
 
-/** Calls `read` once the store has every write that the read must see, or fails the call. Does neither if the call ends first. */
-export function admitRead(context: AdmissionContext, request: ReadRequest, call: Call, read: (found: FoundKey | null) => void): void {
-	const { worker, reads, overload } = context;
-	const { operation, identity, lookupKey } = request;
-	if (overload.level > 0 && !passesGuard(context, isLarge(operation) ? 'large_read' : 'read', call, identity)) {
-		return;
-	}
-	const ready: ReadDone = (code, found) => {
-		if (call.isOver) {
-			return;
-		}
-		if (code === CODES.ok.code) {
-			read(found);
-		} else {
-			failWithCode(call, code);
-		}
-	};
-	if (isSerializable(operation)) {
-		awaitSerializable(worker, ready, lookupKey);
-		return;
-	}
-	const begin = (caller: FairCaller): void => {
-		worker.awaitLinearizable((code, found) => {
-			ready(code, found);
-			reads.leave(caller);
-		}, lookupKey);
-	};
-	runFairly(context, reads, request, { call, bytes: 0, begin });
+/** Calls `serve` once the store has every write that the read must see, or fails the call. Does neither if the call ends first. */
+export function admitRead(context: AdmissionContext, call: GatedCall, details: ReadDetails): void {
+	enterGates(isSerializable(details.operation) ? SERIALIZABLE_GATES : LINEARIZABLE_GATES, context, call, details);
 }
 
-/** Fails the call and returns false if --overload-guard is shedding this kind of request. */
-export function passesGuard({ tenants, overload }: LimitedContext, kind: Request, call: Call, identity: Identity): boolean {
-	if (overload.level > 0 && !tenants.isRoot(identity) && !overload.admits(kind)) {
-		overload.refuse(call);
-		return false;
+function checkOverload(context: AdmissionContext, read: Read): void {
+	if (context.overload.level > 0) {
+		shedLoad(context, read, isLarge(read.details.operation) ? 'large_read' : 'read');
+	} else {
+		read.pass();
 	}
-	return true;
+}
+
+function takeFairSlot(context: AdmissionContext, read: Read): void {
+	context.reads.admit(read, queueNameOf(context, read), 0);
+}
+
+function awaitReadIndex({ worker }: AdmissionContext, read: Read): void {
+	worker.awaitLinearizable(serverOf(read), read.details.lookupKey);
+}
+
+function awaitOwnWrites({ worker }: AdmissionContext, read: Read): void {
+	awaitSerializable(worker, serverOf(read), read.details.lookupKey);
+}
+
+/** The request ends as soon as `serve` returns, so that a read holds no slot while it waits for memory or for its client. */
+function serverOf(read: Read): ReadDone {
+	return (code, found) => {
+		if (read.call.isOver) {
+			read.end();
+		} else if (code === CODES.ok.code) {
+			read.details.serve(found);
+			read.end();
+		} else {
+			failWithCode(read, code);
+		}
+	};
+}
+
+/** Refuses the request if --overload-guard is shedding its kind. Must be called only while the guard's level is above 0. */
+export function shedLoad({ tenants, overload }: LimitedContext, request: GatedRequest<Sender>, kind: Request): void {
+	if (tenants.isRoot(request.details.identity) || overload.admits(kind)) {
+		request.pass();
+	} else {
+		overload.refuse(request);
+	}
 }
 
 /** All clients of a tenant share one fair queue, and any other caller has its own. Without tenants, all share one, which disables fair queuing. */
-export function runFairly({ tenants }: LimitedContext, limiter: FairLimiter, sender: Sender, request: FairRequest & { readonly call: Call }): void {
-	const name = tenants.isOn ? (tenants.nameOf(sender.identity, firstKeyOf(sender)) ?? callerName(request.call, sender.identity)) : '';
-	if (!limiter.run(name, request)) {
-		failWithCode(request.call, CODES.too_many_requests.code);
-	}
+export function queueNameOf({ tenants }: LimitedContext, { call, details }: GatedRequest<Sender>): string {
+	return tenants.isOn ? (tenants.nameOf(details.identity, firstKeyOf(details)) ?? callerName(call, details.identity)) : '';
 }
 
 function firstKeyOf({ operation }: Sender): Uint8Array {
-	if (operation === undefined || operation.kind === 'unset') {
+	if (operation === null || operation.kind === 'unset') {
 		return EMPTY_BYTES;
 	}
 	return operation.kind === 'txn' ? (keysOfTxn(operation)[0] ?? EMPTY_BYTES) : operation.key;

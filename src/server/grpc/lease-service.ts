@@ -13,29 +13,34 @@ import {
 	encodeLeaseLeasesResponse,
 	encodeLeaseTimeToLiveResponse,
 } from '../../protocol/etcdpb/lease-codec.ts';
-import { forCall, type ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import { LEASE_COST_BYTES } from '../../state/alarms/check.ts';
 import { checkLeaseList, checkTimeToLive } from '../../state/auth/check-lease.ts';
 import { proposerFor } from '../../state/auth/check-user.ts';
 import type { Identity } from '../../state/auth/identity.ts';
-import type { GrantOperation } from '../../state/lease/execute.ts';
+import type { GrantOperation, RevokeOperation } from '../../state/lease/execute.ts';
 import { TTL_SECONDS_MAX } from '../../state/lease/ttl-bounds.ts';
 import { LEASES } from '../../state/mvcc/lease-tree.ts';
 import { currentRevision } from '../../state/mvcc/store-state.ts';
 import type { Served } from '../auth/served-methods.ts';
-import { isDeletionPermitted } from '../disk/deletion-gate.ts';
 import { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import { failForTenant } from '../tenants/refusals.ts';
+import { enterGates, type GatedRequest, type RequestGate } from './gated-request.ts';
 import { KeepAliveStream } from './lease-keep-alive.ts';
 import { QuotaGate } from './quota-gate.ts';
-import { failMalformed, failWithCode, failWithDetail, headerAt, type LimitedContext, responderFor } from './service-context.ts';
-import { proposeWrite, whenApplied } from './visibility.ts';
+import { failMalformed, failWithCode, headerAt, type LimitedContext, responderFor } from './service-context.ts';
+import { whenApplied } from './visibility.ts';
+import { checkQuota, type Proposed, propose, type QuotaContext, reserveDeletionSpace } from './write-gates.ts';
 
-interface LeaseContext extends LimitedContext {
+interface LeaseContext extends QuotaContext {
 	readonly scheduler: ResponseScheduler;
-	readonly quota: QuotaGate;
 }
+
+type Grant = GatedRequest<{ readonly identity: Identity; readonly operation: GrantOperation; readonly cost: number }, RpcCall>;
+type Revoke = GatedRequest<Proposed & { readonly operation: RevokeOperation }, RpcCall>;
+
+const GRANT_GATES: readonly RequestGate<LeaseContext, Grant>[] = [checkQuota, proposeGrant];
+const REVOKE_GATES: readonly RequestGate<LeaseContext, Revoke>[] = [reserveDeletionSpace, proposeRevoke];
 
 export function leaseMethods(ports: LimitedContext): Served<'etcdserverpb.Lease'> {
 	const context: LeaseContext = { ...ports, scheduler: new ResponseScheduler(ports), quota: new QuotaGate(ports) };
@@ -52,60 +57,41 @@ export function leaseMethods(ports: LimitedContext): Served<'etcdserverpb.Lease'
 }
 
 function grant(context: LeaseContext, request: Uint8Array, call: RpcCall, identity: Identity): void {
-	const parsed = decodeLeaseGrant(request);
-	if (parsed === null) {
+	const operation = decodeLeaseGrant(request);
+	if (operation === null) {
 		failMalformed(call);
-		return;
-	}
-	if (parsed.ttl > TTL_SECONDS_MAX) {
+	} else if (operation.ttl > TTL_SECONDS_MAX) {
 		failWithCode(call, CODES.lease_ttl_too_large.code);
-		return;
-	}
-	if (context.quota.admits(LEASE_COST_BYTES)) {
-		proposeGrant(context, parsed, call, identity);
 	} else {
-		context.quota.decide(LEASE_COST_BYTES, (code) =>
-			code === CODES.ok.code ? proposeGrant(context, parsed, call, identity) : failWithCode(call, code),
-		);
+		enterGates(GRANT_GATES, context, call, { identity, operation, cost: LEASE_COST_BYTES });
 	}
 }
 
 /** Applies the minimum TTL and picks any random ID before proposing, so that all members apply the same command. */
-function proposeGrant(context: LeaseContext, parsed: GrantOperation, call: RpcCall, identity: Identity): void {
+function proposeGrant(context: LeaseContext, request: Grant): void {
+	const { identity, operation } = request.details;
 	const chosen = context.tenants.isOn ? context.tenants.admitLease(identity, context.randomId()) : context.randomId();
 	if (typeof chosen !== 'bigint') {
-		failForTenant(call, chosen);
+		failForTenant(request, chosen);
 		return;
 	}
-	const id = parsed.id === 0n ? chosen : parsed.id;
-	const ttl = Math.max(parsed.ttl, context.options.minLeaseTtlSeconds);
+	const id = operation.id === 0n ? chosen : operation.id;
+	const ttl = Math.max(operation.ttl, context.options.minLeaseTtlSeconds);
 	const proposer = identity.isCertificate ? context.worker.reader.read((view) => proposerFor(context.tables.of(view), identity)) : identity;
-	proposeWrite(context, COMMAND_KIND.lease_grant, encodeLeaseGrant({ id, ttl }), responderFor(call), proposer);
+	propose(context, request, { kind: COMMAND_KIND.lease_grant, body: encodeLeaseGrant({ id, ttl }), identity: proposer }, responderFor(request.call));
 }
 
 function revoke(context: LeaseContext, request: Uint8Array, call: RpcCall, identity: Identity): void {
-	const deletion = decodeLeaseRevoke(request);
-	if (deletion === null) {
+	const operation = decodeLeaseRevoke(request);
+	if (operation === null) {
 		failMalformed(call);
-	} else if (context.diskGates?.deletions.mustCheck(deletion) === true) {
-		context.diskGates.deletions.admit({
-			deletion,
-			call,
-			isPermitted: (view) => isDeletionPermitted({ view, auth: context.tables.of(view), identity }, deletion),
-			propose: (settled) => {
-				const respond = responderFor(call);
-				const done: ProposalDone = (code, response) => {
-					respond(code, response);
-					settled();
-				};
-				proposeWrite(context, COMMAND_KIND.lease_revoke, request, forCall(call, done), identity);
-			},
-			refuse: (advice) => failWithDetail(call, CODES.deletion_exceeds_disk.code, advice),
-			drop: () => failWithCode(call, CODES.too_many_requests.code),
-		});
 	} else {
-		proposeWrite(context, COMMAND_KIND.lease_revoke, request, responderFor(call), identity);
+		enterGates(REVOKE_GATES, context, call, { kind: COMMAND_KIND.lease_revoke, body: request, identity, operation });
 	}
+}
+
+function proposeRevoke(context: LeaseContext, request: Revoke): void {
+	propose(context, request, request.details, responderFor(request.call));
 }
 
 function timeToLive(context: LeaseContext, request: Uint8Array, call: RpcCall, identity: Identity): void {
@@ -151,7 +137,7 @@ function sendTimeToLive(context: LeaseContext, call: RpcCall, { id, remaining, g
 		}
 		const header = headerAt(context, context.worker.revision);
 		// During a migration, a lease without keys reaches the local store only after a delay.
-		const exists = granted > 0 && (!withKeys || context.migration?.isForwarding === true || LEASES.has(view, id));
+		const exists = granted > 0 && (!withKeys || context.migration.isForwarding || LEASES.has(view, id));
 		const keys = exists && withKeys ? LEASES.keysOf(view, id) : [];
 		return encodeLeaseTimeToLiveResponse(header, { id, remaining: exists ? remaining : -1, granted: exists ? granted : 0, keys });
 	});
@@ -170,7 +156,7 @@ function sendResult(call: RpcCall, response: Uint8Array | number): number {
 
 /** Lists the leases in the local store, as etcd does. During a migration, the list comes from the etcd cluster. */
 function leases(context: LeaseContext, call: RpcCall, identity: Identity): void {
-	if (context.migration?.isForwarding !== true) {
+	if (!context.migration.isForwarding) {
 		sendLeases(context, call, { identity, listed: null });
 		return;
 	}

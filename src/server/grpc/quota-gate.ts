@@ -15,7 +15,8 @@ import { encodeRaise } from '../../protocol/etcdpb/alarm-codec.ts';
 import { ALARM, hasAlarm, listAlarms } from '../../state/alarms/table.ts';
 import { MEMBER_IDENTITY } from '../../state/auth/identity.ts';
 import { list } from '../../state/members/table.ts';
-import type { ServiceContext } from './service-context.ts';
+import type { GatedRequest } from './gated-request.ts';
+import { failWithCode, type ServiceContext } from './service-context.ts';
 
 /**
  * The maximum number of requests and bytes admitted between two measurements of space usage. The limits are multiplied by AMPLE_FACTOR while at least
@@ -35,10 +36,8 @@ export class QuotaGate {
 	/** The multiplier for the limits between measurements, or 0 before the first measurement. */
 	#factor = 0;
 	#admittedBytes = 0;
-	/** True if the last rejection was due to the quota, false if it was due to disk space. */
-	#isOverQuota = false;
-	/** Callbacks that reject the waiting requests once the attempt to raise the alarm has finished. */
-	#waiting: (() => void)[] = [];
+	/** The requests to reject once the attempt to raise the alarm has finished. */
+	#waiting: GatedRequest[] = [];
 
 	constructor(context: ServiceContext) {
 		this.#context = context;
@@ -50,46 +49,39 @@ export class QuotaGate {
 		return this.#factor === 1;
 	}
 
-	/** Returns true if a request that adds `cost` bytes (alarms/check.ts) fits in the quota and on the disk. A cost of 0 always fits. */
-	admits(cost: number): boolean {
+	/** Passes a request that adds `cost` bytes (alarms/check.ts) if it fits in the quota and on the disk. A cost of 0 always fits. */
+	admit(request: GatedRequest, cost: number): void {
 		if (cost === 0) {
-			return true;
+			request.pass();
+			return;
 		}
 		const factor = this.#factor;
 		if (this.#requests >= factor * REQUESTS_UNMEASURED_MAX || this.#admittedBytes >= factor * BYTES_UNMEASURED_MAX || !this.#fits(cost)) {
 			this.#measure();
 		}
-		if (!this.#fits(cost) || this.#context.worker.disk.isShort) {
-			this.#isOverQuota = !this.#fitsQuota(cost);
-			return false;
-		}
-		this.#requests += 1;
-		this.#admittedBytes += cost;
-		return true;
-	}
-
-	/** Must be called immediately after `admits` returns false. Tries to raise the alarm if needed. Passes 0 if the request may be proposed after all. */
-	decide(cost: number, done: (code: number) => void): void {
-		const { reader, selfSlot } = this.#context.worker;
-		// A nearly full disk raises the alarm here only on the sole voter. A read replica's disk must not stop the cluster's writes.
-		if (!this.#isOverQuota && reader.read(list).some(({ slot, learner }) => !learner && slot !== selfSlot)) {
-			this.#maybeForward(cost, done);
-			return;
-		}
-		this.#waiting.push(() => done(CODES.no_space.code));
-		if (this.#waiting.length === 1) {
+		if (this.#fits(cost) && !this.#context.worker.disk.isShort) {
+			this.#requests += 1;
+			this.#admittedBytes += cost;
+			request.pass();
+		} else if (this.#fitsQuota(cost) && this.#hasOtherVoter()) {
+			this.#maybeForward(request, cost);
+		} else if (this.#waiting.push(request) === 1) {
 			this.#raise();
 		}
 	}
 
-	#maybeForward(cost: number, done: (code: number) => void): void {
+	/** A nearly full disk raises the alarm here only on the sole voter. A read replica's disk must not stop the cluster's writes. */
+	#hasOtherVoter(): boolean {
+		const { reader, selfSlot } = this.#context.worker;
+		return reader.read(list).some(({ slot, learner }) => !learner && slot !== selfSlot);
+	}
+
+	#maybeForward(request: GatedRequest, cost: number): void {
 		const { worker, diskGates } = this.#context;
 		if (worker.reader.read(listAlarms).some(({ kind }) => kind === ALARM.noSpace)) {
-			done(CODES.no_space.code);
-		} else if (diskGates === undefined) {
-			done(CODES.disk_short.code);
+			failWithCode(request, CODES.no_space.code);
 		} else {
-			diskGates.forwarding.admit(cost, (isAdmitted) => done((isAdmitted ? CODES.ok : CODES.disk_short).code));
+			diskGates.forwarding.admit(cost, (isAdmitted) => (isAdmitted ? request.pass() : failWithCode(request, CODES.disk_short.code)));
 		}
 	}
 
@@ -124,8 +116,8 @@ export class QuotaGate {
 	#rejectWaiting(): void {
 		const waiting = this.#waiting;
 		this.#waiting = [];
-		for (const reject of waiting) {
-			reject();
+		for (const request of waiting) {
+			failWithCode(request, CODES.no_space.code);
 		}
 	}
 }

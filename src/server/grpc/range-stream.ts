@@ -92,7 +92,7 @@ class RangeStreamCall extends PagedRead<StreamContext> implements SingleRequestE
 		} else if (unsupported !== null) {
 			this.fail(GRPC.unimplemented, unsupported);
 		} else {
-			this.#identify((identity) => admitRead(this.context, { identity, operation, lookupKey: null }, this, () => this.#begin(operation)));
+			this.#identify((identity) => admitRead(this.context, this, { identity, operation, lookupKey: null, serve: () => this.#begin(operation) }));
 		}
 	}
 

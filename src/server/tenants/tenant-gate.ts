@@ -19,8 +19,9 @@ import { type NextTime, RequestRate } from '../../state/tenants/request-rate.ts'
 import { LIMIT_NAMES, type LimitName, type StoredTenant } from '../../state/tenants/tenant.ts';
 import { listTenants } from '../../state/tenants/tenant-tree.ts';
 import { readWatched } from '../../state/usage/watched-prefixes.ts';
+import type { GatedRequest } from '../grpc/gated-request.ts';
 import { exactGrowth, type Growth, growthIfNew, largestGrowth, NO_GROWTH, putsOf } from './growth.ts';
-import { RATE_WAIT_SECONDS_MAX, secondsToRefusal, type TenantRefusal } from './refusals.ts';
+import { failForTenant, RATE_WAIT_SECONDS_MAX, secondsToRefusal, type TenantRefusal } from './refusals.ts';
 import { TenantIndex } from './tenant-index.ts';
 
 export interface TenantGatePorts {
@@ -53,11 +54,6 @@ export interface TenantState {
 	readonly watches: number;
 }
 
-/** An admitted request reserves quota for the keys and bytes that it may add. `release` must be called when the request completes. */
-export type Admission = { readonly kind: 'refused'; readonly refusal: TenantRefusal } | { readonly kind: 'admitted'; release(): void };
-
-const NOTHING = (): void => {};
-export const ADMITTED: Admission = { kind: 'admitted', release: NOTHING };
 /** The capacity of the table of per-tenant rate limiters. It exceeds the maximum number of tenants. */
 const RATES_MAX = 65_536;
 /** A tenant's lease IDs have the tenant's number in the high bits, followed by this many random bits. */
@@ -115,23 +111,26 @@ export class TenantGate {
 		}
 	}
 
-	/** Checks the puts among the operations against the quotas of the tenants that own their keys. */
-	admitPuts(identity: Identity, operations: readonly Operation[]): Admission {
+	/** Checks the puts among the operations against the quotas of the tenants that own their keys, and reserves what they may add. */
+	admitPuts(request: GatedRequest, identity: Identity, operations: readonly Operation[]): void {
 		const owners = new Set(putsOf(operations).flatMap(({ key }) => this.#index.ofKey(key)));
 		const limited = [...owners].filter(({ tenant: { limits } }) => limits.bytes !== null || limits.keys !== null);
 		if (limited.length === 0 || this.isRoot(identity)) {
-			return ADMITTED;
+			request.pass();
+			return;
 		}
 		const growths = new Map<TenantUsage, Growth>();
 		for (const use of limited) {
 			const growth = this.#ports.worker.reader.read((view) => this.#growthWithin(view, use, operations));
 			if (typeof growth === 'string') {
-				return { kind: 'refused', refusal: this.#refuse(use, growth) };
+				failForTenant(request, this.#refuse(use, growth));
+				return;
 			}
 			growths.set(use, growth);
 		}
 		reserve(growths, 1);
-		return { kind: 'admitted', release: () => reserve(growths, -1) };
+		request.hold(() => reserve(growths, -1));
+		request.pass();
 	}
 
 	/** Returns a lease ID for this caller, derived from `random`. Returns a refusal if a tenant has reached its lease limit. */

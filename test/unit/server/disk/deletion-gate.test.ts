@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { RESERVATION_SECONDS, SpaceReservations } from '../../../../src/actors/peer/space-reservations.ts';
 import { toSlot } from '../../../../src/base/brand.ts';
 import { EMPTY_BYTES } from '../../../../src/base/bytes.ts';
+import { CODES } from '../../../../src/base/error-codes.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { AMPLE_POLLS, DeletionGate } from '../../../../src/server/disk/deletion-gate.ts';
 import { VoterDisks } from '../../../../src/server/disk/voter-disks.ts';
@@ -10,6 +11,7 @@ import type { MemberRecord } from '../../../../src/state/members/record.ts';
 import { LATEST } from '../../../../src/state/mvcc/latest-tree.ts';
 import { Mutation } from '../../../../src/state/mvcc/mutation.ts';
 import { emptyStoreState } from '../../../../src/state/mvcc/store-state.ts';
+import { type GateProbe, probeGate } from '../../../support/fakes/gated-request.ts';
 import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 const MIB = 2 ** 20;
@@ -27,6 +29,12 @@ const rangeOf = (key: string, end: string) => ({ kind: 'delete_range', key: Buff
 /** Its tombstones take a little less than 2 MiB. */
 const LARGE = rangeOf('k', 'l');
 const SMALL = rangeOf('k10', 'k11');
+
+const DROPPED = CODES.too_many_requests.text;
+
+function outcomeOf({ outcome, message }: GateProbe): string {
+	return message.startsWith(CODES.deletion_exceeds_disk.text) ? 'too large' : outcome;
+}
 
 function newLeader() {
 	const leader = { seconds: 0, isReachable: true, members: 0 };
@@ -70,15 +78,7 @@ function setUp(usableBytes: number | null, deletionBytesMax = 100 * MIB, leader 
 		runAll(responses);
 	};
 	const submit = (deletion: typeof LARGE) => {
-		const call = { isOver: false, outcome: 'waiting', settle: (): void => {} };
-		gate.admit({
-			deletion,
-			call,
-			isPermitted: () => true,
-			propose: (settle) => Object.assign(call, { outcome: 'proposed', settle }),
-			refuse: () => Object.assign(call, { outcome: 'refused' }),
-			drop: () => Object.assign(call, { outcome: 'dropped' }),
-		});
+		const call = probeGate((request) => gate.admit({ request, deletion, isPermitted: () => true }));
 		runAll(steps);
 		runAll(responses);
 		return call;
@@ -111,7 +111,7 @@ test('deletion gate: a deletion is checked once a poll has found a voter short o
 });
 
 test('deletion gate: a small deletion is proposed at once, even with no space left', () => {
-	assert.equal(setUp(0).submit(SMALL).outcome, 'proposed');
+	assert.equal(setUp(0).submit(SMALL).outcome, 'passed');
 });
 
 test('deletion gate: deletions that fit together are proposed at once, and the next waits until they have settled', () => {
@@ -120,12 +120,12 @@ test('deletion gate: deletions that fit together are proposed at once, and the n
 	nextRound();
 	assert.deepEqual(
 		calls.map(({ outcome }) => outcome),
-		['proposed', 'proposed', 'waiting'],
+		['passed', 'passed', 'waiting'],
 	);
-	calls[0]?.settle();
+	calls[0]?.end();
 	nextRound();
 	nextRound();
-	assert.equal(calls[2]?.outcome, 'proposed');
+	assert.equal(calls[2]?.outcome, 'passed');
 });
 
 test('deletion gate: only a fresh report justifies a refusal', () => {
@@ -134,9 +134,9 @@ test('deletion gate: only a fresh report justifies a refusal', () => {
 		const call = submit(LARGE);
 		other.usableBytes = usableBytes;
 		nextRound();
-		return call.outcome;
+		return outcomeOf(call);
 	});
-	assert.deepEqual(outcomes, ['refused', 'proposed']);
+	assert.deepEqual(outcomes, ['too large', 'passed']);
 });
 
 test('deletion gate: a waiting deletion is dropped once its call has ended, or after a bounded time', () => {
@@ -144,29 +144,29 @@ test('deletion gate: a waiting deletion is dropped once its call has ended, or a
 	const [, canceled, patient] = [submit(LARGE), submit(LARGE), submit(LARGE)] as const;
 	canceled.isOver = true;
 	nextRound();
-	assert.deepEqual([canceled.outcome, patient.outcome], ['dropped', 'waiting']);
+	assert.deepEqual([canceled.message, patient.outcome], [DROPPED, 'waiting']);
 	for (let i = 0; i < 100; i++) {
 		nextRound();
 	}
-	assert.equal(patient.outcome, 'dropped');
+	assert.equal(patient.message, DROPPED);
 });
 
 test('deletion gate: a deletion through another member is proposed at once only if both fit together', () => {
 	const outcomes = [6 * MIB, 4 * MIB].map((usableBytes) => setUpPair(usableBytes).second.submit(LARGE).outcome);
-	assert.deepEqual(outcomes, ['proposed', 'waiting']);
+	assert.deepEqual(outcomes, ['passed', 'waiting']);
 });
 
 test('deletion gate: once a deletion through another member has settled, the space that it has left decides', () => {
 	const outcomes = [4 * MIB, 2 * MIB].map((usableBytes) => {
 		const { first, second, running } = setUpPair(4 * MIB);
-		running.settle();
+		running.end();
 		first.nextRound();
 		second.other.usableBytes = usableBytes;
 		const call = second.submit(LARGE);
 		second.nextRound();
-		return call.outcome;
+		return outcomeOf(call);
 	});
-	assert.deepEqual(outcomes, ['proposed', 'refused']);
+	assert.deepEqual(outcomes, ['passed', 'too large']);
 });
 
 test('deletion gate: a reservation expires unless its member renews it', () => {
@@ -180,7 +180,7 @@ test('deletion gate: a reservation expires unless its member renews it', () => {
 		leader.seconds += 1;
 		return second.submit(LARGE).outcome;
 	});
-	assert.deepEqual(outcomes, ['waiting', 'proposed']);
+	assert.deepEqual(outcomes, ['waiting', 'passed']);
 });
 
 test('deletion gate: a large deletion waits until the leader responds', () => {
@@ -190,5 +190,5 @@ test('deletion gate: a large deletion waits until the leader responds', () => {
 	const before = call.outcome;
 	leader.isReachable = true;
 	nextRound();
-	assert.deepEqual([before, call.outcome], ['waiting', 'proposed']);
+	assert.deepEqual([before, call.outcome], ['waiting', 'passed']);
 });

@@ -1,18 +1,24 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FAIR_WAITING_MAX, FAIR_WINDOW_MIN } from '../../../../src/base/limits.ts';
-import { callerName, type FairCaller, FairLimiter } from '../../../../src/server/fairness/fair-limiter.ts';
+import { CODES } from '../../../../src/base/error-codes.ts';
+import { FAIR_LIGHT_REQUESTS, FAIR_WAITING_MAX, FAIR_WINDOW_MIN } from '../../../../src/base/limits.ts';
+import { callerName, FairLimiter } from '../../../../src/server/fairness/fair-limiter.ts';
+import { type GateProbe, probeGate } from '../../../support/fakes/gated-request.ts';
 
 /** Returns a limiter with a fake clock. `begun` lists the started requests in order, each with its client and a function that completes it. */
-function open(canPause = false) {
+function open() {
 	const clock = { seconds: 0 };
 	const pauses: (() => void)[] = [];
-	const limiter = new FairLimiter(() => clock.seconds, canPause ? (_, work) => void pauses.push(work) : null);
+	const limiter = new FairLimiter(
+		() => clock.seconds,
+		(_, work) => void pauses.push(work),
+	);
 	const begun: { readonly name: string; end(): void }[] = [];
-	const request = (name: string, call = { connection: {}, isOver: false }): boolean => {
-		const begin = (caller: FairCaller): void => void begun.push({ name, end: () => limiter.leave(caller) });
-		return limiter.run(name, { call, bytes: 1, begin });
-	};
+	const request = (name: string): GateProbe =>
+		probeGate(
+			(gated) => limiter.admit(gated, name, 1),
+			({ end }) => begun.push({ name, end }),
+		);
 	const flood = (name: string, count: number): void => {
 		for (let i = 0; i < count; i++) {
 			request(name);
@@ -22,13 +28,20 @@ function open(canPause = false) {
 }
 
 /**
- * Simulates a light and a heavy client, and returns the number of started requests. Each round takes `secondsOf` and completes all requests in
+ * Simulates two heavy clients, and returns the number of started requests. Each round takes `secondsOf` and completes all requests in
  * flight, which both clients then replace.
  */
 function runRounds(rounds: number, secondsOf: (round: number, out: number) => number): number {
 	const { clock, begun, ask: request, flood } = open();
-	request('modest');
-	flood('greedy', 500);
+	// Each client is light at first, and a light client keeps the window small for a while.
+	flood('a', FAIR_LIGHT_REQUESTS);
+	flood('b', FAIR_LIGHT_REQUESTS);
+	clock.seconds = 1;
+	flood('a', 250);
+	flood('b', 250);
+	for (const { end } of begun.splice(0, 2 * FAIR_LIGHT_REQUESTS)) {
+		end();
+	}
 	let ended = 0;
 	for (let round = 0; round < rounds; round++) {
 		clock.seconds += secondsOf(round, begun.length - ended);
@@ -67,7 +80,7 @@ test('api: fair limiter: while another client is active, a heavy client has only
 
 /** Completes the first round of a heavy client next to a light one, and ends the pause that follows. */
 function openAfterPause() {
-	const fixture = open(true);
+	const fixture = open();
 	const { clock, begun, ask: request, flood, rests: pauses } = fixture;
 	request('modest');
 	flood('greedy', 500);
@@ -110,7 +123,7 @@ test('api: fair limiter: a request that never completes blocks heavy clients onl
 });
 
 test('api: fair limiter: two heavy clients do not pause', () => {
-	const { clock, begun, flood, rests: pauses } = open(true);
+	const { clock, begun, flood, rests: pauses } = open();
 	flood('a', 500);
 	flood('b', 500);
 	clock.seconds = 0.3;
@@ -166,8 +179,7 @@ test('api: fair limiter: a call that has ended while it waited is skipped, and t
 	const { begun, ask: request, flood } = open();
 	request('modest');
 	flood('greedy', FAIR_WINDOW_MIN);
-	const call = { connection: {}, isOver: false };
-	request('greedy', call);
+	const call = request('greedy');
 	request('greedy');
 	const before = begun.length;
 	call.isOver = true;
@@ -179,8 +191,8 @@ test('api: fair limiter: the number of waiting requests is limited', () => {
 	const { ask: request, flood } = open();
 	request('modest');
 	flood('greedy', FAIR_WINDOW_MIN + FAIR_WAITING_MAX);
-	assert.equal(request('greedy'), false);
-	assert.equal(request('modest'), true);
+	assert.equal(request('greedy').message, CODES.too_many_requests.text);
+	assert.equal(request('modest').outcome, 'passed');
 });
 
 test('api: fair limiter: a client is identified by its user name, or by its address if it is anonymous', () => {

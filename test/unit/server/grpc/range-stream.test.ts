@@ -52,7 +52,7 @@ class Fixture {
 			...context,
 			tenants: { isOn: false },
 			overload: { level: 0 },
-			reads: new FairLimiter(STOPPED_CLOCK),
+			reads: new FairLimiter(STOPPED_CLOCK, later),
 			pageScheduler: new ResponseScheduler({ later }),
 			sorts: new SortMemory(this.pool, later),
 		});

@@ -10,6 +10,7 @@ import { ANONYMOUS, type Identity } from '../../../../src/state/auth/identity.ts
 import { LEASES } from '../../../../src/state/mvcc/lease-tree.ts';
 import { encodeTenant, type TenantLimits } from '../../../../src/state/tenants/tenant.ts';
 import { executeTenant } from '../../../../src/state/tenants/tenant-tree.ts';
+import { probeGate } from '../../../support/fakes/gated-request.ts';
 import { openWorkerPair } from '../../../support/fakes/worker-pair.ts';
 import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
@@ -124,12 +125,13 @@ test('api: tenants: in-flight puts count until they complete', () => {
 	assert.equal(gate.isOn, true);
 	const put = (key: string) =>
 		({ kind: 'put', key: bytes(key), value: bytes('x'), lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false }) as const;
-	const first = gate.admitPuts(ANONYMOUS, [put('/a/1'), put('/a/2')]);
-	assert.equal(gate.admitPuts(ANONYMOUS, [put('/a/3')]).kind, 'refused');
-	assert.equal(gate.admitPuts(ROOT, [put('/a/3')]).kind, 'admitted');
-	assert.ok(first.kind === 'admitted');
-	first.release();
-	assert.equal(gate.admitPuts(ANONYMOUS, [put('/a/3')]).kind, 'admitted');
+	const admit = (identity: Identity, ...keys: string[]) => probeGate((request) => gate.admitPuts(request, identity, keys.map(put)));
+	const first = admit(ANONYMOUS, '/a/1', '/a/2');
+	assert.equal(admit(ANONYMOUS, '/a/3').outcome, 'refused');
+	assert.equal(admit(ROOT, '/a/3').outcome, 'passed');
+	assert.equal(first.outcome, 'passed');
+	first.end();
+	assert.equal(admit(ANONYMOUS, '/a/3').outcome, 'passed');
 });
 
 test('api: tenants: lease IDs encode their tenant, so that all members count the same leases', () => {
