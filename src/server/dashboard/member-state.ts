@@ -51,14 +51,14 @@ export interface OwnStateOptions {
 export interface OwnStatePorts {
 	readonly worker: DashboardWorker;
 	readonly addonRemedy: string | null;
-	readonly load?: OwnLoad;
+	readonly load: OwnLoad;
 	/** The total time for which a CPU limit has stopped the process. */
-	readonly throttledSeconds?: () => number;
+	readonly throttledSeconds: () => number;
 	/** Returns one element per API worker. */
 	readonly activity: () => Promise<readonly Activity[]>;
 	readonly storeSizes: () => { readonly fileBytes: number; readonly usedBytes: number };
-	/** Awaited between the steps of building a report (pace.ts). If omitted, the steps run without pauses. */
-	readonly pace?: Pace;
+	/** Awaited between the steps of building a report (pace.ts). */
+	readonly pace: Pace;
 	/** Returns the metrics in Prometheus text format. */
 	readonly scrape: (scope: MetricsScope) => Promise<string>;
 }
@@ -82,7 +82,6 @@ const LATE_RTT_FACTOR = 3;
 const LATE_MILLISECONDS = 300;
 const LATE_RTT_FACTOR_FAR = 1.5;
 const SLOW_MAX = 10;
-const NO_LOAD: LoadReport = { load: null, isSlowThread: false, isAtCpuLimit: false };
 
 interface MigrationInputs {
 	readonly lag: number | null;
@@ -134,15 +133,15 @@ export class OwnState {
 	async #make(): Promise<MemberState | null> {
 		const { worker, scrape, pace } = this.#ports;
 		this.#cpuWait.sample(performance.now());
-		this.#throttledBefore = this.#ports.throttledSeconds?.() ?? 0;
-		await pace?.();
+		this.#throttledBefore = this.#ports.throttledSeconds();
+		await pace();
 		await this.#figures();
 		const probed = sleep(PROBE_MILLISECONDS + STAGGER_MILLISECONDS * this.#staggerPosition);
 		await sleep(METRICS_STAGGER_MILLISECONDS * (1 + this.#staggerPosition));
 		const page = await scrape('shown');
 		const metrics = shownMetrics(page);
 		await probed;
-		await pace?.();
+		await pace();
 		const [figures, raft, progress, activity, view] = await Promise.all([
 			this.#figures(),
 			new Promise<RaftStatus | null>((resolve) => worker.queryStatus(resolve)),
@@ -150,13 +149,13 @@ export class OwnState {
 			this.#ports.activity().then(mergeActivity),
 			new Promise<LeaderPlacementView | null>((resolve) => worker.fetchPlacement(resolve)),
 		]);
-		await pace?.();
+		await pace();
 		if (figures === null || raft === null || worker.isStopping) {
 			return null;
 		}
 		this.#transfers = view?.transfers ?? this.#transfers;
 		const placement = view === null ? null : withoutTransfers(view);
-		const load = this.#ports.load?.sample(page, activity.traffic, performance.now()) ?? NO_LOAD;
+		const load = this.#ports.load.sample(page, activity.traffic, performance.now());
 		return worker.reader.read((store) => this.#compose(store, { figures, raft, progress: progress ?? [], metrics, activity, placement, ...load }));
 	}
 
@@ -196,7 +195,7 @@ export class OwnState {
 			cpuWaitMs,
 			isShortOfCpu: isAtCpuLimit || ((cpuWaitMs ?? 0) >= SHORTAGE_MILLISECONDS && !isSlowThread),
 			load,
-			isCpuThrottled: isAtCpuLimit || (this.#ports.throttledSeconds?.() ?? 0) > this.#throttledBefore,
+			isCpuThrottled: isAtCpuLimit || this.#ports.throttledSeconds() > this.#throttledBefore,
 			isV2Exposed: v2AnonymousAccess && isV2Exposed(view),
 			alarms: listAlarms(view).map(({ kind, memberId: of }) => ({ kind: ALARM_NAMES[kind], member: BigInt.asUintN(64, of).toString(16) })),
 			links: figures.members.map((each) => toLink(each, heartbeatMs)),

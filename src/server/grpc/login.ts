@@ -94,7 +94,7 @@ function respond(login: Login, ownToken: string): void {
 	const { migration, worker } = context;
 	const succeed = (token: string): void =>
 		call.succeed(AuthenticateResponse.encode({ header: headerMessage(context, worker.revision), token }).finish());
-	if (migration?.isForwarding !== true) {
+	if (!migration.isForwarding) {
 		succeed(ownToken);
 		return;
 	}

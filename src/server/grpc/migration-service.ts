@@ -5,7 +5,7 @@ import { quoratepb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../protocol/etcdpb/long-id.ts';
 import type { Served, ServedUnary } from '../auth/served-methods.ts';
 import type { MigrationControl, MigrationResult, MigrationStatus } from './migration-control.ts';
-import { failWithCode, failWithDetail, type ServiceContext } from './service-context.ts';
+import { failWithDetail, type ServiceContext } from './service-context.ts';
 import { type RequestType, unaryMethod } from './unary-method.ts';
 
 const { MigrationAbortRequest, MigrationCutoverRequest, MigrationStartRequest, MigrationStatusRequest, MigrationStatusResponse } = quoratepb;
@@ -16,9 +16,6 @@ export function migrationMethods({ migration }: ServiceContext): Served<'quorate
 		run: (control: MigrationControl, request: Request) => Promise<MigrationResult<Value>>,
 		encode: (value: Value) => Uint8Array = () => EMPTY_BYTES,
 	): ServedUnary {
-		if (migration === undefined) {
-			return { shape: 'unary', handle: (_request, call) => failWithCode(call, CODES.migration_refused.code) };
-		}
 		return unaryMethod(migration, type, (control, request, call) => {
 			void run(control, request).then(({ code, detail, value }) =>
 				code === CODES.ok.code ? call.succeed(value === null ? EMPTY_BYTES : encode(value)) : failWithDetail(call, code, detail),

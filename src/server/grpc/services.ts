@@ -49,7 +49,7 @@ export function createServices(context: ServiceContext, { changes, access, snaps
 	const tenants = new TenantGate({ ...context, workers });
 	const overload = new OverloadGuard(context.later);
 	// Services that read or write keys must see the etcd cluster during a migration. The others, such as logins, must work without it.
-	const keyspace = { ...context, worker: context.migration?.worker ?? context.worker };
+	const keyspace = { ...context, worker: context.migration.worker };
 	const limited = { ...keyspace, tenants, overload };
 	const served: Readonly<Record<RpcPath, ServedMethod>> = {
 		...kvMethods(limited),

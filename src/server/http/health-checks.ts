@@ -54,7 +54,7 @@ export class HealthChecks {
 	#unhealthy = 0;
 
 	/** /health reads through `keyWorker`, as clients do during a migration. /readyz does not, so that `quorate migrate` can still reach the member. */
-	constructor(worker: ApiWorker, keyWorker = worker) {
+	constructor(worker: ApiWorker, keyWorker: ApiWorker) {
 		this.#worker = worker;
 		this.#keyWorker = keyWorker;
 	}

@@ -102,7 +102,7 @@ function refusalReporter(logger: Logger, refused: RpcEngineOptions['refused']): 
 }
 
 /** Logs at most one line per interval for pings, and one for all other violations. */
-function violationReporter(logger: Logger): NonNullable<RpcEngineOptions['protocolViolated']> {
+function violationReporter(logger: Logger): RpcEngineOptions['protocolViolated'] {
 	const loggedAt = { pings: Number.NEGATIVE_INFINITY, other: Number.NEGATIVE_INFINITY };
 	return (remote, reason) => {
 		const kind = reason === 'too_many_pings' ? 'pings' : 'other';

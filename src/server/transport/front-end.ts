@@ -46,50 +46,49 @@ export interface FrontEndOptions {
 	/** For https and unixs URLs. */
 	readonly tls: TlsMaterial | null;
 	/** The peer port's certificates, for their metrics. */
-	readonly peerTls?: TlsMaterial | null;
+	readonly peerTls: TlsMaterial | null;
 	readonly reusePort: boolean;
 	readonly access: AccessSettings;
-	/** --client-cert-auth: the common name of a verified client certificate is the user name. Defaults to false. */
-	readonly namesByCertificate?: boolean;
-	/** Whether to serve the JSON gateway. Defaults to true. */
-	readonly gateway?: boolean;
-	readonly keepAlive?: KeepAlive;
+	/** --client-cert-auth: the common name of a verified client certificate is the user name. */
+	readonly namesByCertificate: boolean;
+	/** Whether to serve the JSON gateway. */
+	readonly gateway: boolean;
+	readonly keepAlive: KeepAlive;
 	readonly connectionsMax: number;
 	readonly addressConnectionsMax: number;
 	readonly maxRequestBytes: number;
 	readonly maxTxnOps: number;
 	readonly quotaBytes: number;
-	/** Defaults to 'off'. */
-	readonly overloadGuard?: OverloadWatch;
-	/** The member's memory, and parts of its budget (config/memory-budget.ts). If omitted, the fixed limits apply. */
-	readonly memory?: { readonly total: () => number; readonly unread: number };
+	readonly overloadGuard: OverloadWatch;
+	/** The member's memory, and parts of its budget (config/memory-budget.ts). */
+	readonly memory: { readonly total: () => number; readonly unread: number };
 	readonly maxConcurrentStreams: number;
 	readonly minLeaseTtlSeconds: number;
 	/** 64-bit IDs in hex. */
 	readonly memberId: string;
 	readonly clusterId: string;
-	/** Options of this member that are passed on to joining members (base/invitations.ts). Defaults to none. */
-	readonly optionsOfAll?: Readonly<Record<string, string>>;
-	readonly joinSecurity?: JoinPorts['security'];
+	/** Options of this member that are passed on to joining members (base/invitations.ts). */
+	readonly optionsOfAll: Readonly<Record<string, string>>;
+	readonly joinSecurity: JoinPorts['security'];
 }
 
 export interface FrontEndPorts extends Omit<ServicePorts, 'later' | 'randomId'> {
 	/** Authentication and authorization. */
 	readonly account: WorkerAccess;
-	/** Counts requests per address. If absent, nothing is counted. */
-	readonly callers?: Callers;
+	/** Counts requests per address. */
+	readonly callers: Callers;
 	/** All API workers of the member, which must share one `clock`. */
 	readonly workers: WorkerGroup;
 	readonly changes: MemberChanges;
 	readonly snapshots: SnapshotExports;
-	/** Renders the metrics of the whole member. If absent, /metrics is not served. */
-	readonly scrape?: (scope: MetricsScope) => Promise<string>;
+	/** Renders the metrics of the whole member. */
+	readonly scrape: (scope: MetricsScope) => Promise<string>;
 	/** Called once with all methods, so that diagnostics can attach observers to their calls. */
-	readonly watchCalls?: (methods: readonly MeteredMethod[]) => void;
+	readonly watchCalls: (methods: readonly MeteredMethod[]) => void;
 	/** Additional HTTP/1.1 routes, such as /v2/. */
 	readonly routes: readonly HttpRoute[];
 	/** Builds further routes, which write v3 keys through the gate of KV.Txn. */
-	readonly writingRoutes?: (txn: MeteredServices['txn']) => readonly HttpRoute[];
+	readonly writingRoutes: (txn: MeteredServices['txn']) => readonly HttpRoute[];
 	readonly logger: Logger;
 }
 
@@ -114,33 +113,24 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 	account.begin();
 	const context = makeContext(options, ports);
 	const services = createServices(context, { changes, access: account, snapshots, workers: ports.workers });
-	ports.watchCalls?.(services.metered);
+	ports.watchCalls(services.metered);
 	const messageBytesMax = options.maxRequestBytes + MESSAGE_OVERHEAD_BYTES;
 	const transport = { ...transportOf(options, ports), messageBytesMax, pools, isReady: readinessOf(worker, account) };
-	const checks = new HealthChecks(worker, ports.migration?.worker);
-	const monitoringRoutes = [...healthRoutes(checks), ...(ports.scrape === undefined ? [] : [metricsRoute(ports.scrape)])];
+	const checks = new HealthChecks(worker, ports.migration.worker);
+	const monitoringRoutes = [...healthRoutes(checks), metricsRoute(ports.scrape)];
 	const guard = (routes: readonly HttpRoute[]) => gateRoutes(account, routes);
-	const gateway = openGateway({ enabled: options.gateway ?? true, messageBytesMax }, { services, pools }, worker);
-	const joining = openJoining(context, {
-		options: options.optionsOfAll ?? {},
-		security: options.joinSecurity ?? null,
-		logger: ports.logger,
-	});
+	const gateway = openGateway({ enabled: options.gateway, messageBytesMax }, { services, pools }, worker);
+	const joining = openJoining(context, { options: options.optionsOfAll, security: options.joinSecurity, logger: ports.logger });
 	const listeners = listenersOf(options, {
 		client: serveRoutes(
-			guard([versionRoute, ...monitoringRoutes, ...(ports.writingRoutes?.(services.txn) ?? []), ...ports.routes, joining.route, ...gateway.routes]),
+			guard([versionRoute, ...monitoringRoutes, ...ports.writingRoutes(services.txn), ...ports.routes, joining.route, ...gateway.routes]),
 			gateway.handleUpgrade,
 		),
 		monitoring: serveRoutes(guard(monitoringRoutes)),
 		joining: joining.service,
 	});
 	const opened = await openClientListeners({ listeners, transport }, { services, gate: makeGate(options, ports), logger: ports.logger });
-	const stopSampling = watchOverload(
-		options.overloadGuard ?? 'off',
-		options.memory?.total ?? (() => Number.POSITIVE_INFINITY),
-		services.overload,
-		() => worker.fullness,
-	);
+	const stopSampling = watchOverload(options.overloadGuard, options.memory.total, services.overload, () => worker.fullness);
 	return {
 		urls: opened.bound.flatMap(({ urls }) => urls),
 		served: opened.bound.filter(({ kind }) => kind === 'client').flatMap(trafficOf),
@@ -197,8 +187,8 @@ function transportOf(
 	return {
 		maxConcurrentStreams: options.maxConcurrentStreams,
 		refused: (from, what, text) => auditRejectedOrigin(account.audit, { from, what }, text),
-		namesByCertificate: options.namesByCertificate === true,
-		unreadBytesMax: options.memory?.unread,
+		namesByCertificate: options.namesByCertificate,
+		unreadBytesMax: options.memory.unread,
 		callers,
 		keepAlive: options.keepAlive,
 	};
@@ -229,7 +219,7 @@ function serviceMetrics({ metered, tenants, overload }: MeteredServices): readon
 	return [...callMetrics(metered), ...outcomeMetrics(metered), ...requestMetrics(metered), ...tenants.metrics(), ...overload.metrics()];
 }
 
-function certificateMetrics({ tls, peerTls = null }: FrontEndOptions): readonly Metric[] {
+function certificateMetrics({ tls, peerTls }: FrontEndOptions): readonly Metric[] {
 	const files = [tls, peerTls].flatMap((material) => material?.status() ?? []);
 	return [...expiryMetrics([...expiryOf('client', tls), ...expiryOf('peer', peerTls)]), ...tlsFileMetrics(files)];
 }

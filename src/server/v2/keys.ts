@@ -34,18 +34,18 @@ import { acceptOrRedirect } from './write-routing.ts';
 export interface V2Options {
 	/** The size limit for a proposal. Values below FORM_BYTES_MAX have no effect. The HTTP body may be larger because of percent-encoding. */
 	readonly maxRequestBytes: number;
-	/** How a follower handles writes. Defaults to redirecting. */
-	readonly writeRouting?: WriteRouting;
-	/** Counts reads for /v2/stats, if set. */
-	readonly reads?: ReadCounts;
-	/** Measures writes for the dashboard, if set. */
-	readonly writes?: WriteObserver;
-	/** Schedules large directory listings in time slices. If absent, they are served in one step. */
-	readonly listings?: ResponseScheduler;
+	/** How a follower handles writes. */
+	readonly writeRouting: WriteRouting;
+	/** Counts reads for /v2/stats. */
+	readonly reads: ReadCounts;
+	/** Measures writes for the dashboard. */
+	readonly writes: WriteObserver;
+	/** Schedules large directory listings in time slices. */
+	readonly listings: ResponseScheduler;
 	/** The output pool, for large listings. */
 	readonly pool: MemoryPool;
-	/** If absent, a member that is short of disk space refuses all writes except deletions. */
-	readonly forwarding?: Pick<WriteForwarding, 'admit'> | undefined;
+	/** Decides on writes while this member is short of disk space. */
+	readonly forwarding: Pick<WriteForwarding, 'admit'>;
 }
 
 /** A /v2/keys request being processed. */
@@ -150,12 +150,10 @@ function read(exchange: Admitted): void {
 /** Serves a read immediately, or queues it if it is a large listing. */
 function serveRead(exchange: Admitted, what: Omit<V2Read, 'now'>): void {
 	const { worker, response, options } = exchange;
-	const { listings } = options;
 	const read = { ...what, now: Date.now() };
-	const bytesMax = listings === undefined ? Number.POSITIVE_INFINITY : LISTING_CHARACTERS_AT_ONCE;
-	const found = worker.reader.read((view) => (mayRead(exchange, view) ? openV2(view, read, bytesMax) : null));
+	const found = worker.reader.read((view) => (mayRead(exchange, view) ? openV2(view, read, LISTING_CHARACTERS_AT_ONCE) : null));
 	if (found === 'larger') {
-		if (listings?.add(largeListing(exchange, what)) === false) {
+		if (!options.listings.add(largeListing(exchange, what))) {
 			refuseKeys(exchange, { ok: false, busy: true });
 		}
 	} else if (isListing(exchange, found)) {
@@ -213,14 +211,14 @@ function isListing(exchange: Admitted, found: V2Listing | V2Failure | null): fou
 		return true;
 	}
 	const failure = encodeFailure(found, { index: worker.applied, term: worker.leaderView.term });
-	options.reads?.note(decodeV2Response(failure).status);
+	options.reads.note(decodeV2Response(failure).status);
 	sendTreeResult(exchange, failure);
 	return false;
 }
 
 function begin(exchange: Admitted, { index }: V2Listing, bytes: number): void {
 	const { worker, options } = exchange;
-	options.reads?.note(LISTED);
+	options.reads.note(LISTED);
 	beginListing(exchange, { index, context: { index: worker.applied, term: worker.leaderView.term } }, bytes);
 }
 
@@ -233,7 +231,7 @@ function mutate(exchange: Admitted): void {
 		const isShort = worker.disk.isShort && exchange.request.method !== 'DELETE';
 		const began = performance.now();
 		const measure = (code: number): void =>
-			options.writes?.ended(codeRow(code)?.grpc ?? GRPC.unknown, (performance.now() - began) / MILLISECONDS_PER_SECOND);
+			options.writes.ended(codeRow(code)?.grpc ?? GRPC.unknown, (performance.now() - began) / MILLISECONDS_PER_SECOND);
 		const done = (code: number, result: Uint8Array): void => {
 			measure(code);
 			if (code === CODES.ok.code) {
@@ -251,10 +249,10 @@ function mutate(exchange: Admitted): void {
 				sendRaftError(exchange, CODES.disk_short.code);
 			}
 		};
-		if (isShort && options.forwarding !== undefined) {
+		if (isShort) {
 			options.forwarding.admit(body.length, decided);
 		} else {
-			decided(!isShort);
+			decided(true);
 		}
 	}
 }

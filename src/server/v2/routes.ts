@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { PeerStats } from '../../protocol/messages.ts';
-import { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
+import type { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
 import type { Audit } from '../auth/audit.ts';
 import { isToken } from '../auth/http-users.ts';
 import { ResponseScheduler } from '../fairness/response-scheduler.ts';
@@ -57,18 +57,16 @@ export interface V2RoutesPorts {
 		readonly credentials: V2Passwords;
 		/** Null if there is no audit log. */
 		readonly audit: Audit | null;
-		/** If absent, v3 auth is treated as disabled. */
-		readonly v3Users?: V2AuthorizerPorts['v3Users'];
+		readonly v3Users: V2AuthorizerPorts['v3Users'];
 	};
 	/** Runs `work` after a delay. With a delay of 0, it runs in a later event loop iteration, after other pending work. */
 	later(milliseconds: number, work: () => void): void;
-	/** The member's API workers. Defaults to a group that contains only this worker. */
-	readonly workers?: WorkerGroup;
-	/** Limits v2's share of the quota. Unlimited if absent. */
-	readonly quota?: V2ShareOptions & { readonly sizes: () => V2Sizes };
+	readonly workers: WorkerGroup;
+	/** Limits v2's share of the quota. */
+	readonly quota: V2ShareOptions & { readonly sizes: () => V2Sizes };
 	/** The output pool. */
 	readonly pool: V2Options['pool'];
-	readonly forwarding?: V2Options['forwarding'];
+	readonly forwarding: V2Options['forwarding'];
 }
 
 const KEYS = '/v2/keys';
@@ -81,9 +79,9 @@ const CHANGEABLE = /^\/v2\/members(?:\/|$)/;
 const TOKEN_BYTES = 16;
 
 export function v2Routes(ports: V2RoutesPorts, options: V2RoutesOptions): readonly HttpRoute[] {
-	const { worker, changes, account, later, workers = new WorkerGroup(), pool, quota, forwarding } = ports;
+	const { worker, changes, account, later, workers, pool, quota, forwarding } = ports;
 	const { credentials: passwords, audit, v3Users } = account;
-	const share = quota === undefined ? undefined : new V2QuotaShare(quota, worker, quota.sizes);
+	const share = new V2QuotaShare(quota, worker, quota.sizes);
 	const authorizer = new V2Authorizer(options, { worker, passwords, v3Users, share });
 	const reads = new ReadCounts();
 	const stats = v2StatsRoute({

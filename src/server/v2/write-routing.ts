@@ -10,7 +10,7 @@ import { type ReplyTarget, send, sendRaftError } from './reply.ts';
 export interface Routed extends ReplyTarget {
 	readonly request: IncomingMessage;
 	readonly worker: ApiWorker;
-	readonly routing: WriteRouting | undefined;
+	readonly routing: WriteRouting;
 }
 
 /**

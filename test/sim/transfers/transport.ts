@@ -1,4 +1,5 @@
 /** Runs the product's memory pools and HTTP/2 transport on the thread of a simulated API worker. */
+
 import type { Socket } from 'node:net';
 import type { Logger } from '../../../src/protocol/interfaces/logger.ts';
 import type { RpcServices } from '../../../src/protocol/interfaces/rpc-engine.ts';
@@ -6,6 +7,7 @@ import type { EventLoop } from '../../../src/runtime/scheduling/event-loop.ts';
 import { type PoolName, SharedPool } from '../../../src/runtime/shared-limits/memory-pool.ts';
 import type { SharedPools } from '../../../src/runtime/shared-limits/pool-metrics.ts';
 import { H2RpcEngine } from '../../../src/server/transport/http2/rpc-engine.ts';
+import { HTTP2_DEFAULTS } from '../../support/fakes/server-ports.ts';
 import type { Dice } from '../dice.ts';
 import type { Mailbox } from '../mailbox.ts';
 import type { Plan } from '../plan.ts';
@@ -39,8 +41,8 @@ export function openPools({ pools, lanes }: Plan, { mailbox, counters, later, lo
 export function openTransport(services: RpcServices, pools: SharedPools, ports: TransportPorts): (socket: SimSocket) => void {
 	let engine: H2RpcEngine | null = null;
 	return (socket) => {
-		engine ??= new H2RpcEngine({ ...ENGINE_OPTIONS, pools }, services, eventLoopOf(ports));
-		engine.accept(socket as unknown as Socket);
+		engine ??= new H2RpcEngine({ ...HTTP2_DEFAULTS, ...ENGINE_OPTIONS, pools }, services, eventLoopOf(ports));
+		engine.accept(socket as unknown as Socket, null, null);
 	};
 }
 

@@ -17,10 +17,10 @@ export interface Http1Options {
 	readonly headersMilliseconds: number;
 	readonly requestMilliseconds: number;
 	readonly pools: MemoryPools;
-	/** If absent, the number of requests that wait for the input pool is not limited. */
-	readonly changeArriving?: ChangeArrivingBytes;
-	/** Handles WebSocket upgrades. If absent, an upgrade request is treated as an ordinary request. */
-	readonly handleUpgrade?: UpgradeHandler | null;
+	/** Limits the requests that wait for the input pool. */
+	readonly changeArriving: ChangeArrivingBytes;
+	/** Handles WebSocket upgrades. If null, an upgrade request is treated as an ordinary request. */
+	readonly handleUpgrade: UpgradeHandler | null;
 }
 
 const HEADER_BYTES_MAX = 16 * 2 ** 10;
@@ -43,7 +43,7 @@ export class ClientHttp1 {
 	#closing = false;
 
 	constructor(options: Http1Options, handle: HttpHandler) {
-		const { changeArriving = () => true, pools } = options;
+		const { changeArriving, pools } = options;
 		const inputPorts = { pool: pools.input, changeArriving };
 		this.#pools = pools;
 		const scheduler = new Http1Scheduler(handle);
@@ -55,7 +55,7 @@ export class ClientHttp1 {
 			requestTimeout: 0,
 			keepAliveTimeout: IDLE_MILLISECONDS_MAX,
 			connectionsCheckingInterval: Math.min(1_000, options.headersMilliseconds),
-			shouldUpgradeCallback: (request) => options.handleUpgrade != null && isWebSocketUpgrade(request),
+			shouldUpgradeCallback: (request) => options.handleUpgrade !== null && isWebSocketUpgrade(request),
 		});
 		this.#server.maxHeadersCount = HEADERS_MAX;
 		this.#server.on('request', (request: IncomingMessage, response: ServerResponse) => {

@@ -17,7 +17,7 @@ export interface TimedCall extends Arriving {
 export interface LedgerOptions {
 	readonly bufferedBytesMax: number;
 	/** Called with each new deadline, and by `expire` with each deadline that has not passed, so that the engine can schedule its next check. */
-	readonly timed?: (deadline: number) => void;
+	readonly timed: (deadline: number) => void;
 }
 
 const NEARLY_FULL_FRACTION = 7 / 8;
@@ -59,7 +59,7 @@ export class CallLedger {
 		}
 		if (call.deadline !== Number.POSITIVE_INFINITY) {
 			this.#timed.add(call);
-			this.#options.timed?.(call.deadline);
+			this.#options.timed(call.deadline);
 		}
 	}
 
@@ -90,7 +90,7 @@ export class CallLedger {
 				this.#timed.delete(call);
 				call.expire();
 			} else {
-				this.#options.timed?.(call.deadline);
+				this.#options.timed(call.deadline);
 			}
 		}
 		for (const call of this.#reading) {

@@ -70,7 +70,7 @@ export class H2Response {
 	#next = 0;
 	#bytes = 0;
 
-	constructor(streamId: number, window: number, isGzip = false, requestContentType: string | null = null) {
+	constructor(streamId: number, window: number, isGzip: boolean, requestContentType: string | null) {
 		this.streamId = streamId;
 		this.window = window;
 		this.#compressed = isGzip ? new WeakSet() : null;

@@ -22,6 +22,7 @@ import { FlushScheduler } from './flush-scheduler.ts';
 import { makeOriginCheck, NO_ORIGIN_CHECK } from './origins.ts';
 import { WideWindows } from './uploads.ts';
 
+/** The gRPC proxy omits the optional fields. */
 export interface RpcEngineOptions {
 	/** Maximum size of one request message: --max-request-bytes plus overhead. */
 	readonly messageBytesMax: number;
@@ -33,8 +34,7 @@ export interface RpcEngineOptions {
 	readonly handshakeMilliseconds: number;
 	/** --client-cert-auth: the common name of the client certificate is the user name. Defaults to false. */
 	readonly namesByCertificate?: boolean;
-	/** Defaults to etcd's values. */
-	readonly keepAlive?: KeepAlive | undefined;
+	readonly keepAlive: KeepAlive;
 	/** Called for each call that the origin rules reject, with the client's address. */
 	readonly refused?: (from: string, path: string, text: string) => void;
 	readonly pools: MemoryPools;
@@ -43,14 +43,13 @@ export interface RpcEngineOptions {
 	/** Limit on the input that waits for a time slice. Defaults to none. */
 	readonly unreadBytesMax?: number | undefined;
 	/** Called when a connection is closed for a protocol error or a flood, with the text of its GOAWAY frame. */
-	readonly protocolViolated?: (from: string, reason: string) => void;
+	readonly protocolViolated: (from: string, reason: string) => void;
 	/** Returns true if the member is ready to serve. Until it is, new connections wait for the server's SETTINGS. Defaults to always ready. */
 	readonly isReady?: () => boolean;
 	/** Counts requests per address. If absent, nothing is counted. */
 	readonly callers?: Callers | undefined;
 }
 
-const KEEP_ALIVE: KeepAlive = { minTimeMs: 5_000, intervalMs: 2 * 3_600_000, timeoutMs: 20_000 };
 /** A paused socket holds the chunk that waits, and one more that Node reads ahead. */
 const PAUSED_SOCKET_BYTES = 2 * 64 * 2 ** 10;
 const CHECK_MILLISECONDS = 100;
@@ -89,8 +88,8 @@ export class H2RpcEngine {
 	}
 
 	/** Takes over a socket whose unread input starts with the HTTP/2 preface. `http` serves the connection's non-gRPC requests. */
-	accept(socket: Socket, http: HttpStreams | null = null, origins: OriginRules | null = null): void {
-		const { messageBytesMax, maxConcurrentStreams, readMilliseconds, handshakeMilliseconds, keepAlive = KEEP_ALIVE } = this.#options;
+	accept(socket: Socket, http: HttpStreams | null, origins: OriginRules | null): void {
+		const { messageBytesMax, maxConcurrentStreams, readMilliseconds, handshakeMilliseconds, keepAlive } = this.#options;
 		const streamsMax = Math.min(maxConcurrentStreams, H2_STREAMS_MAX);
 		// The listener has already verified the certificate (net/tls/secure-server.ts).
 		const named = this.#options.namesByCertificate === true ? secureSocketOf(socket) : null;
@@ -117,7 +116,7 @@ export class H2RpcEngine {
 					this.#connections.delete(connection);
 					this.#options.callers?.closed(connection);
 				},
-				protocolViolated: (reason) => this.#options.protocolViolated?.(caller.remoteAddress, reason),
+				protocolViolated: (reason) => this.#options.protocolViolated(caller.remoteAddress, reason),
 			},
 		);
 		this.#connections.add(connection);

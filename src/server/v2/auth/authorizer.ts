@@ -30,17 +30,16 @@ export type WriteRouting = 'redirect' | 'forward';
 export interface V2AuthorizerOptions {
 	/** --client-cert-auth: a request with a certificate and no password runs as the user named by the certificate's common name. */
 	readonly namesByCertificate: boolean;
-	/** --v2-anonymous-access. Defaults to true. */
-	readonly anonymousAccess?: boolean;
+	/** --v2-anonymous-access. */
+	readonly anonymousAccess: boolean;
 }
 
 export interface V2AuthorizerPorts {
 	readonly worker: { readonly reader: EngineReader };
 	readonly passwords: V2Passwords;
-	/** If absent, v3 auth is treated as disabled. */
-	readonly v3Users?: Pick<HttpUsers, 'isAuthEnabled' | 'admit' | 'trackRoot'> | undefined;
-	/** Proposes writes, and enforces v2's share of the backend quota (quota-share.ts). If absent, no share is enforced. */
-	readonly share?: V2Writer | undefined;
+	readonly v3Users: Pick<HttpUsers, 'isAuthEnabled' | 'admit' | 'trackRoot'>;
+	/** Proposes writes, and enforces v2's share of the backend quota (quota-share.ts). */
+	readonly share: V2Writer;
 }
 
 /** What a request requires: permission on a key, any existing user, root, or permission to change members. */
@@ -75,17 +74,17 @@ export class V2Authorizer {
 
 	/** True if all unauthenticated requests are rejected. */
 	get requiresLogin(): boolean {
-		return this.#options.anonymousAccess === false && this.#ports.v3Users?.isAuthEnabled === true;
+		return !this.#options.anonymousAccess && this.#ports.v3Users.isAuthEnabled;
 	}
 
 	/** Returns the writer for proposals. The quota share applies only while v3 auth is enabled and v2 still allows anonymous access. */
 	writer(worker: V2Writer): V2Writer {
 		const { share, v3Users } = this.#ports;
-		return share !== undefined && v3Users?.isAuthEnabled === true && !this.requiresLogin ? share : worker;
+		return v3Users.isAuthEnabled && !this.requiresLogin ? share : worker;
 	}
 
 	/** Writes are forwarded whenever clients must log in, because clients do not send their password to another host after a redirect. */
-	routing(configured: WriteRouting | undefined): WriteRouting | undefined {
+	routing(configured: WriteRouting): WriteRouting {
 		return this.requiresLogin || this.#ports.worker.reader.read(isV2AuthEnabled) ? 'forward' : configured;
 	}
 
@@ -106,7 +105,7 @@ export class V2Authorizer {
 			const isCurrent = (): boolean => this.#allows(user, hash, required);
 			const may = isCurrent();
 			auditAdmission(response, user, may);
-			if (user === GUEST && this.#options.anonymousAccess === false) {
+			if (user === GUEST && !this.#options.anonymousAccess) {
 				response.setHeader('WWW-Authenticate', CHALLENGE);
 			}
 			done(may ? { ok: true, user, identity: ANONYMOUS, isCurrent } : REFUSED);
@@ -147,7 +146,7 @@ export class V2Authorizer {
 		if (this.#publicEvents.has(event)) {
 			return true;
 		}
-		if (this.#ports.v3Users?.isAuthEnabled === true || this.#ports.worker.reader.read(isV2AuthEnabled)) {
+		if (this.#ports.v3Users.isAuthEnabled || this.#ports.worker.reader.read(isV2AuthEnabled)) {
 			return isCurrent();
 		}
 		this.#publicEvents.add(event);
@@ -169,7 +168,7 @@ export class V2Authorizer {
 			if (!isV2AuthEnabled(view)) {
 				return !requiresLogin;
 			}
-			const isLoggedIn = user === GUEST ? this.#options.anonymousAccess !== false : hash === null || readUser(view, user)?.hash === hash;
+			const isLoggedIn = user === GUEST ? this.#options.anonymousAccess : hash === null || readUser(view, user)?.hash === hash;
 			return isLoggedIn && mayDo(view, user, required);
 		});
 	}
@@ -181,13 +180,13 @@ export class V2Authorizer {
 		}
 		// With a token, the v3 root can manage v2 users even if it does not have the password of the v2 root.
 		const hasToken = isToken(headers.authorization ?? '');
-		return this.#ports.v3Users?.isAuthEnabled === true && (required === 'members' || !isV2AuthOn || hasToken);
+		return this.#ports.v3Users.isAuthEnabled && (required === 'members' || !isV2AuthOn || hasToken);
 	}
 
 	/** Authorizes the request against v3 users. Any of them may read the members and the statistics. */
 	#admitUserOfV3(request: IncomingMessage, response: ServerResponse, required: Requirement, done: (admission: Admission) => void): void {
 		const { v3Users, worker } = this.#ports;
-		v3Users?.admit(request, required === 'known' ? 'known' : 'root', (found) => {
+		v3Users.admit(request, required === 'known' ? 'known' : 'root', (found) => {
 			if (response.destroyed) {
 				return;
 			}

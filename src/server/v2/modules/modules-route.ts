@@ -24,14 +24,14 @@ const PATH = /^\/mod\/(?:v2\/)?(lock|leader)\/(.*?)\/?$/s;
 /** Large enough for a name, a value and three numbers. */
 const BODY_BYTES_MAX = 262_144;
 
-export function modulesRoute(worker: ApiWorker, authorizer: V2Authorizer, routing?: WriteRouting): HttpRoute {
+export function modulesRoute(worker: ApiWorker, authorizer: V2Authorizer, routing: WriteRouting): HttpRoute {
 	return { path: '/mod/', handle: (request, response) => handleModules(request, response, { worker, authorizer, routing }) };
 }
 
 interface ModulePorts {
 	readonly worker: ApiWorker;
 	readonly authorizer: V2Authorizer;
-	readonly routing: WriteRouting | undefined;
+	readonly routing: WriteRouting;
 }
 
 function handleModules(request: IncomingMessage, response: ServerResponse, { worker, authorizer, routing }: ModulePorts): void {

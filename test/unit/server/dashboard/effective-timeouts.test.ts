@@ -16,7 +16,14 @@ async function reportedWith(timeouts: RaftStatus['timeouts']) {
 		fetchPlacement: (done) => done(null),
 		fetchPeerStats: (done) => done({ members: [] }),
 	};
-	const state = await new OwnState(CONFIGURED, { worker, activity: async () => [], storeSizes: () => ({}), scrape: async () => '' }).report();
+	const idle = { load: { sample: () => ({ load: null }) }, throttledSeconds: () => 0, pace: async () => {} };
+	const state = await new OwnState(CONFIGURED, {
+		...idle,
+		worker,
+		activity: async () => [],
+		storeSizes: () => ({}),
+		scrape: async () => '',
+	}).report();
 	return { heartbeatMs: state?.heartbeatMs, electionMs: state?.electionMs };
 }
 

@@ -9,8 +9,10 @@ import { processClock } from '../../../../src/runtime/process-clock.ts';
 import { WorkerGroup } from '../../../../src/runtime/shared-limits/worker-group.ts';
 import type { HttpRoute } from '../../../../src/server/http/router.ts';
 import { openWorkerAccess } from '../../../../src/server/transport/access/worker-access.ts';
+import { Callers } from '../../../../src/server/transport/callers.ts';
 import { type FrontEnd, type FrontEndOptions, openApiFrontEnd } from '../../../../src/server/transport/front-end.ts';
 import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
+import { HTTP2_DEFAULTS, NO_OTHER_DISKS, noMigration } from '../../../support/fakes/server-ports.ts';
 import { changesOver } from '../member-changes-port.ts';
 import { CLUSTER_ID, MEMBER_IDS, MemoryWorker } from './memory-worker.ts';
 
@@ -29,6 +31,18 @@ interface Codec<T> {
 	encode(message: T): { finish(): Uint8Array };
 }
 
+/** Turns off the optional features. */
+export const FRONT_END_DEFAULTS = {
+	peerTls: null,
+	namesByCertificate: false,
+	gateway: true,
+	keepAlive: HTTP2_DEFAULTS.keepAlive,
+	overloadGuard: 'off',
+	memory: { total: () => Number.POSITIVE_INFINITY, unread: Number.POSITIVE_INFINITY },
+	optionsOfAll: {},
+	joinSecurity: null,
+} as const;
+
 const same = (bytes: Buffer): Buffer => bytes;
 
 export class FrontEndHarness {
@@ -43,6 +57,7 @@ export class FrontEndHarness {
 	static async open(routes: readonly HttpRoute[] = [], more: Partial<FrontEndOptions> = {}, ports = {}): Promise<FrontEndHarness> {
 		const worker = new MemoryWorker();
 		const options = {
+			...FRONT_END_DEFAULTS,
 			listenUrls: ['http://127.0.0.1:0'],
 			reusePort: false,
 			maxRequestBytes: MAX_REQUEST_BYTES,
@@ -127,7 +142,16 @@ export async function workerPorts(worker: MemoryWorker) {
 		{ token: { kind: 'simple', ttlSeconds: 300 }, bcryptCost: 4, auditLog: '', namesByCertificate: false, v2AnonymousAccess: false },
 		{ ...shared, worker, logger: SILENT, key: 'key', offload: () => Promise.reject(new Error('the harness has no bcrypt thread')) },
 	);
-	return { ...shared, account, pools: unlimitedPools() };
+	return {
+		...shared,
+		account,
+		pools: unlimitedPools(),
+		diskGates: NO_OTHER_DISKS,
+		migration: noMigration(worker),
+		callers: new Callers(),
+		watchCalls: () => {},
+		writingRoutes: () => [],
+	};
 }
 
 /** Returns the status and error text, for comparison in tests. */

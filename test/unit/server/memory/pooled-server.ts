@@ -9,6 +9,7 @@ import { REAL_TIME, SharedPool } from '../../../../src/runtime/shared-limits/mem
 import { openGateway } from '../../../../src/server/gateway/gateway-route.ts';
 import { createHttpHandler } from '../../../../src/server/http/router.ts';
 import { ClientHttp1 } from '../../../../src/server/transport/http1/http1-server.ts';
+import { HTTP1_DEFAULTS } from '../../../support/fakes/server-ports.ts';
 import { openRawServer } from '../transport/http2/raw-connection.ts';
 
 export const RANGE = '/etcdserverpb.KV/Range';
@@ -32,7 +33,7 @@ export async function openPooledServer(t: TestContext, methods: Readonly<Record<
 		{ revision: 1, awaitApplied: (done) => done(0) },
 	);
 	const http1 = new ClientHttp1(
-		{ headersMilliseconds: readMilliseconds, requestMilliseconds: readMilliseconds, pools, handleUpgrade },
+		{ ...HTTP1_DEFAULTS, headersMilliseconds: readMilliseconds, requestMilliseconds: readMilliseconds, pools, handleUpgrade },
 		createHttpHandler(routes),
 	);
 	const server = createServer((socket) => {

@@ -8,7 +8,8 @@ import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { openClientListeners } from '../../../../src/server/transport/client-listener.ts';
 import { openApiFrontEnd } from '../../../../src/server/transport/front-end.ts';
 import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
-import { FrontEndHarness, MAX_MESSAGE_BYTES, refusal, workerPorts } from '../grpc/front-end-harness.ts';
+import { HTTP2_DEFAULTS } from '../../../support/fakes/server-ports.ts';
+import { FRONT_END_DEFAULTS, FrontEndHarness, MAX_MESSAGE_BYTES, refusal, workerPorts } from '../grpc/front-end-harness.ts';
 import { MemoryWorker } from '../grpc/memory-worker.ts';
 import { changesOver } from '../member-changes-port.ts';
 import { closed, framed, openSession, openSocket, request, talk } from './client-raw.ts';
@@ -257,7 +258,7 @@ function listen(urls: readonly string[]) {
 	const serves = { grpc: true, http: null, withoutCertificate: null };
 	const access = { hosts: [], ownHosts: [], origins: [] };
 	const listener = { kind: 'client', option: '--listen-client-urls', urls, serves, access, tls: null, reusePort: false } as const;
-	const transport = { pools: unlimitedPools(), messageBytesMax: 1_024, maxConcurrentStreams: 1 };
+	const transport = { ...HTTP2_DEFAULTS, pools: unlimitedPools(), messageBytesMax: 1_024, maxConcurrentStreams: 1 };
 	return openClientListeners({ listeners: [listener], transport }, { services: { find: () => 'unknown' }, gate: generousGate(), logger: SILENT });
 }
 
@@ -299,6 +300,7 @@ test('client port: shutdown does not wait for calls that never end', async () =>
 	const worker = new MemoryWorker();
 	worker.holds = true;
 	const options = {
+		...FRONT_END_DEFAULTS,
 		reusePort: false,
 		maxRequestBytes: 1_000,
 		maxTxnOps: 1,
@@ -318,6 +320,7 @@ test('client port: shutdown does not wait for calls that never end', async () =>
 		...(await workerPorts(worker)),
 		snapshots: { begin: () => () => {} },
 		logger: SILENT,
+		scrape: async () => '',
 		routes: [],
 	};
 	const frontEnd = await openApiFrontEnd(

@@ -9,6 +9,7 @@ import { ClientHttp1 } from '../../../../src/server/transport/http1/http1-server
 import { H2RpcEngine } from '../../../../src/server/transport/http2/rpc-engine.ts';
 import { delay, eventually } from '../../../support/eventually.ts';
 import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
+import { HTTP1_DEFAULTS, HTTP2_DEFAULTS } from '../../../support/fakes/server-ports.ts';
 import { closed, framed, openSession, openSocket, request, talk } from './client-raw.ts';
 
 const HOUR = 3_600_000;
@@ -42,8 +43,8 @@ async function sniff(
 
 async function serveHttp2(methods: Readonly<Record<string, RpcMethod>>, options: { readMilliseconds?: number; handshakeMilliseconds?: number } = {}) {
 	const all = { messageBytesMax: 1_000_000, maxConcurrentStreams: 1_000, readMilliseconds: HOUR, handshakeMilliseconds: HOUR, ...options };
-	const engine = new H2RpcEngine({ pools: unlimitedPools(), ...all }, { find: (path) => methods[path] ?? 'unknown' });
-	const { port } = await sniff({}, (socket) => engine.accept(socket));
+	const engine = new H2RpcEngine({ ...HTTP2_DEFAULTS, pools: unlimitedPools(), ...all }, { find: (path) => methods[path] ?? 'unknown' });
+	const { port } = await sniff({}, (socket) => engine.accept(socket, null, null));
 	closers.push(() => engine.close());
 	return { engine, port };
 }
@@ -104,7 +105,7 @@ test('timeouts: above the limit, the oldest undecided connection is closed and n
 
 test('timeouts: incomplete HTTP/1.1 headers get a 408, although the server never listened', async () => {
 	const http1 = new ClientHttp1(
-		{ pools: unlimitedPools(), headersMilliseconds: 50, requestMilliseconds: HOUR },
+		{ ...HTTP1_DEFAULTS, pools: unlimitedPools(), headersMilliseconds: 50, requestMilliseconds: HOUR },
 		(_request, response) => void response.end(),
 	);
 	closers.push(() => http1.close());
@@ -113,7 +114,10 @@ test('timeouts: incomplete HTTP/1.1 headers get a 408, although the server never
 });
 
 test('timeouts: an incomplete HTTP/1.1 body closes the connection', async () => {
-	const http1 = new ClientHttp1({ pools: unlimitedPools(), headersMilliseconds: 50, requestMilliseconds: 100 }, (incoming) => void incoming.resume());
+	const http1 = new ClientHttp1(
+		{ ...HTTP1_DEFAULTS, pools: unlimitedPools(), headersMilliseconds: 50, requestMilliseconds: 100 },
+		(incoming) => void incoming.resume(),
+	);
 	closers.push(() => http1.close());
 	const port = await listen((socket) => http1.accept(socket));
 	assert.match(await talk(port, 'PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\nabc'), /^HTTP\/1\.1 408/);

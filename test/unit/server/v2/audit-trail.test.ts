@@ -5,6 +5,7 @@ import { request as send } from 'node:http';
 import { afterEach, beforeEach, test } from 'node:test';
 import { toSlot, toTerm } from '../../../../src/base/brand.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
+import { WorkerGroup } from '../../../../src/runtime/shared-limits/worker-group.ts';
 import type { AuditEntry } from '../../../../src/server/auth/audit.ts';
 import { createHttpHandler } from '../../../../src/server/http/router.ts';
 import type { WriteRouting } from '../../../../src/server/v2/auth/authorizer.ts';
@@ -15,9 +16,10 @@ import { executeV2Auth } from '../../../../src/state/v2/auth/execute.ts';
 import { decodeV2Response } from '../../../../src/state/v2/response-codec.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
+import { NO_OTHER_DISKS } from '../../../support/fakes/server-ports.ts';
 import { changesOver } from '../member-changes-port.ts';
-import { type FakePasswords, fakeAuthorizer } from './fake-authorizer.ts';
-import { type FakeWorker, fakeWorker, type Served, serve } from './fake-worker.ts';
+import { type FakePasswords, fakeAuthorizer, V3_AUTH_DISABLED } from './fake-authorizer.ts';
+import { type FakeWorker, fakeWorker, type Served, serve, v2Options } from './fake-worker.ts';
 
 const FROM = '127.0.0.1';
 const SECRETS = { value: 'the-value-of-a-key', other: 'another-value', password: 'the-password', query: 'in-the-query' };
@@ -44,10 +46,20 @@ async function serveAll(writeRouting: WriteRouting = 'redirect'): Promise<void> 
 		worker: Object.assign(worker, { ticksOfLeader: 0, fetchPeerStats: (done: (figures: null) => void) => done(null) }),
 		changes: changesOver(worker),
 		pool: unlimitedPools().output,
-		account: { credentials: passwords, audit: { record: (entry: AuditEntry) => void entries.push(entry) } },
+		workers: new WorkerGroup(),
+		quota: { quotaBytes: -1, apiWorkers: 1, sizes: () => ({ usedBytes: 0, v2Bytes: 0, freeBytes: null }) },
+		forwarding: NO_OTHER_DISKS.forwarding,
+		account: { credentials: passwords, v3Users: V3_AUTH_DISABLED, audit: { record: (entry: AuditEntry) => void entries.push(entry) } },
 		later: (_milliseconds: number, work: () => void) => void setImmediate(work),
 	};
-	const options = { maxRequestBytes: 10_000, writeRouting, tickMilliseconds: 100, requestMilliseconds: 7_000, namesByCertificate: false };
+	const options = {
+		...v2Options(10_000),
+		writeRouting,
+		tickMilliseconds: 100,
+		requestMilliseconds: 7_000,
+		namesByCertificate: false,
+		anonymousAccess: true,
+	};
 	served = await serve(createHttpHandler(v2Routes(ports, options)));
 }
 

@@ -14,10 +14,9 @@ import { v2Route } from '../../../../src/server/v2/routes.ts';
 import type { MemberRecord } from '../../../../src/state/members/record.ts';
 import { list } from '../../../../src/state/members/table.ts';
 import { encodeV2Request, V2_OPERATION, type V2Request } from '../../../../src/state/v2/request-codec.ts';
-import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
 import { changesOver } from '../member-changes-port.ts';
 import { fakeAuthorizer } from './fake-authorizer.ts';
-import { type FakeWorker, fakeWorker } from './fake-worker.ts';
+import { type FakeWorker, fakeWorker, v2Options } from './fake-worker.ts';
 
 /** How many of the maximum number of tokens are created through the service. */
 const LAST_TOKENS = 3;
@@ -32,10 +31,7 @@ async function serve(worker: FakeWorker = fakeWorker()): Promise<Service> {
 	let tokens = 0;
 	const newToken = (): string => (++tokens).toString(16).padStart(32, '0');
 	const guarded = { worker, ...fakeAuthorizer(worker) };
-	const routes = [
-		v2Route({ ...guarded, changes: changesOver(worker) }, { maxRequestBytes: 10_000, pool: unlimitedPools().output }),
-		discoveryServiceRoute({ ...guarded, newToken }),
-	];
+	const routes = [v2Route({ ...guarded, changes: changesOver(worker) }, v2Options(10_000)), discoveryServiceRoute({ ...guarded, newToken })];
 	const server = createServer(createHttpHandler(routes));
 	await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
 	return {

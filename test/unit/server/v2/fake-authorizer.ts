@@ -3,13 +3,19 @@
 import { CODES } from '../../../../src/base/error-codes.ts';
 import type { ApiWorker } from '../../../../src/protocol/interfaces/api-worker.ts';
 import type { Attempt } from '../../../../src/server/auth/credentials.ts';
-import { V2Authorizer, type V2Passwords } from '../../../../src/server/v2/auth/authorizer.ts';
+import { V2Authorizer, type V2AuthorizerPorts, type V2Passwords } from '../../../../src/server/v2/auth/authorizer.ts';
 
 export interface FakePasswords extends V2Passwords {
 	/** Every attempt so far. */
 	readonly attempts: Attempt[];
 	/** If true, every operation fails with too_many_requests. */
 	isBusy: boolean;
+}
+
+export const V3_AUTH_DISABLED: V2AuthorizerPorts['v3Users'] = { isAuthEnabled: false, admit: refuseV3, trackRoot: refuseV3 };
+
+function refuseV3(): never {
+	throw new Error('v3 users were queried while v3 auth is disabled');
 }
 
 export function fakeAuthorizer(worker: ApiWorker): { readonly authorizer: V2Authorizer; readonly passwords: FakePasswords } {
@@ -24,5 +30,11 @@ export function fakeAuthorizer(worker: ApiWorker): { readonly authorizer: V2Auth
 		},
 		hash: (password, done) => done(passwords.isBusy ? CODES.too_many_requests.code : `hash:${password}`),
 	};
-	return { authorizer: new V2Authorizer({ namesByCertificate: false }, { worker, passwords }), passwords };
+	return {
+		authorizer: new V2Authorizer(
+			{ namesByCertificate: false, anonymousAccess: true },
+			{ worker, passwords, v3Users: V3_AUTH_DISABLED, share: worker },
+		),
+		passwords,
+	};
 }

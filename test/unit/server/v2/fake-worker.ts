@@ -9,8 +9,10 @@ import { CODES } from '../../../../src/base/error-codes.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import type { ApiWorker, LeaderView } from '../../../../src/protocol/interfaces/api-worker.ts';
+import { ResponseScheduler } from '../../../../src/server/fairness/response-scheduler.ts';
 import type { V2Options } from '../../../../src/server/v2/keys.ts';
 import { handleV2 } from '../../../../src/server/v2/routes.ts';
+import { ReadCounts } from '../../../../src/server/v2/stats.ts';
 import { NO_ALARMS } from '../../../../src/state/alarms/check.ts';
 import { NO_AUTH } from '../../../../src/state/auth/auth-table.ts';
 import { ANONYMOUS } from '../../../../src/state/auth/identity.ts';
@@ -20,6 +22,7 @@ import { KeyCounts } from '../../../../src/state/mvcc/key-counts.ts';
 import { readStoreState } from '../../../../src/state/mvcc/store-state.ts';
 import { executeV2 } from '../../../../src/state/v2/execute.ts';
 import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
+import { NO_OTHER_DISKS } from '../../../support/fakes/server-ports.ts';
 import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 import { changesOver } from '../member-changes-port.ts';
 import { fakeAuthorizer } from './fake-authorizer.ts';
@@ -121,11 +124,23 @@ export interface Served {
 	close(): Promise<void>;
 }
 
+export function v2Options(maxRequestBytes: number): V2Options {
+	return {
+		maxRequestBytes,
+		writeRouting: 'redirect',
+		reads: new ReadCounts(),
+		writes: { ended: () => {} },
+		listings: new ResponseScheduler({ later: (_milliseconds, work) => void setImmediate(work) }, 'sequential'),
+		pool: unlimitedPools().output,
+		forwarding: NO_OTHER_DISKS.forwarding,
+	};
+}
+
 /** Serves the front end on its own port until it is closed. */
-export function serveV2(worker: ApiWorker, options: Omit<V2Options, 'pool'>): Promise<Served> {
-	const pool = unlimitedPools().output;
+export function serveV2(worker: ApiWorker, { maxRequestBytes }: Pick<V2Options, 'maxRequestBytes'>): Promise<Served> {
+	const options = v2Options(maxRequestBytes);
 	const ports = { worker, changes: changesOver(worker), ...fakeAuthorizer(worker) };
-	return serve((request, response) => handleV2(request, response, ports, { ...options, pool }));
+	return serve((request, response) => handleV2(request, response, ports, options));
 }
 
 export async function serve(handle: RequestListener): Promise<Served> {

@@ -16,7 +16,7 @@ let served: Served;
 
 beforeEach(async () => {
 	worker = fakeWorker();
-	served = await serve(modulesRoute(worker, fakeAuthorizer(worker).authorizer).handle);
+	served = await serve(modulesRoute(worker, fakeAuthorizer(worker).authorizer, 'redirect').handle);
 });
 afterEach(() => served.close());
 

@@ -9,6 +9,7 @@ import { HTTP1_PIPELINED_MAX } from '../../../../../src/base/limits.ts';
 import type { UpgradeHandler } from '../../../../../src/server/gateway/websocket-bridge.ts';
 import { ClientHttp1 } from '../../../../../src/server/transport/http1/http1-server.ts';
 import { unlimitedPools } from '../../../../support/fakes/idle-ports.ts';
+import { HTTP1_DEFAULTS } from '../../../../support/fakes/server-ports.ts';
 import { closed, openSocket } from '../client-raw.ts';
 
 const HOUR = 3_600_000;
@@ -22,7 +23,10 @@ afterEach(async () => {
 });
 
 async function serve(options: Partial<ConstructorParameters<typeof ClientHttp1>[0]>, handle: ConstructorParameters<typeof ClientHttp1>[1]) {
-	const http1 = new ClientHttp1({ headersMilliseconds: HOUR, requestMilliseconds: HOUR, pools: unlimitedPools(), ...options }, handle);
+	const http1 = new ClientHttp1(
+		{ ...HTTP1_DEFAULTS, headersMilliseconds: HOUR, requestMilliseconds: HOUR, pools: unlimitedPools(), ...options },
+		handle,
+	);
 	const server = createServer({ allowHalfOpen: true }, (socket) => http1.accept(socket));
 	server.listen(0, '127.0.0.1');
 	await once(server, 'listening');

@@ -27,7 +27,7 @@ function frameLengths(response: H2Response | H2HttpResponse): number[] {
 }
 
 function responseOf(sizes: readonly number[], window = OPEN_WINDOW): H2Response {
-	const response = new H2Response(1, window);
+	const response = new H2Response(1, window, false, null);
 	for (const size of sizes) {
 		response.push(new Uint8Array(size));
 	}

@@ -34,7 +34,7 @@ function makeOutbox() {
 	});
 	/** Returns a call with one message of the given size. */
 	const callOf = (streamId: number, bytes: number, isHeavy = false) => {
-		const response = new H2Response(streamId, 2 ** 30);
+		const response = new H2Response(streamId, 2 ** 30, false, null);
 		response.push(new Uint8Array(bytes));
 		response.finish(null);
 		outbox.unsentChanged(isHeavy ? 0 : response.bytes);

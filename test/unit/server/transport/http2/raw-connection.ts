@@ -5,6 +5,7 @@ import type { RpcMethod } from '../../../../../src/protocol/interfaces/rpc-engin
 import { H2RpcEngine, type RpcEngineOptions } from '../../../../../src/server/transport/http2/rpc-engine.ts';
 import { ACK, block, END_HEADERS, END_STREAM, frame, PREFACE, TYPE, uint32 } from '../../../../support/clients/h2-bytes.ts';
 import { unlimitedPools } from '../../../../support/fakes/idle-ports.ts';
+import { HTTP2_DEFAULTS } from '../../../../support/fakes/server-ports.ts';
 import { openSocket } from '../client-raw.ts';
 
 export { ACK, block, END_HEADERS, END_STREAM, field, frame, PADDED, PRIORITY, setting, TYPE, uint32 } from '../../../../support/clients/h2-bytes.ts';
@@ -114,11 +115,11 @@ export interface RawServer {
 /** Starts an engine on its own port, without a protocol sniffer. */
 export async function openRawServer(methods: Readonly<Record<string, RpcMethod>>, options: Partial<RpcEngineOptions> = {}): Promise<RawServer> {
 	const all = { messageBytesMax: 4_000_000, maxConcurrentStreams: 100, readMilliseconds: HOUR, handshakeMilliseconds: HOUR, ...options };
-	const engine = new H2RpcEngine({ pools: unlimitedPools(), ...all }, { find: (path) => methods[path] ?? 'unknown' });
+	const engine = new H2RpcEngine({ ...HTTP2_DEFAULTS, pools: unlimitedPools(), ...all }, { find: (path) => methods[path] ?? 'unknown' });
 	const sockets = new Set<Socket>();
 	const server = createServer({ allowHalfOpen: true }, (socket) => {
 		sockets.add(socket);
-		engine.accept(socket);
+		engine.accept(socket, null, null);
 	});
 	await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
 	const close = async (): Promise<void> => {
