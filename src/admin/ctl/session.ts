@@ -108,7 +108,7 @@ export class Session {
 		if (responseBytesMax > 0 && bytes.length > responseBytesMax) {
 			throw new RpcError(GRPC.resourceExhausted, `the response is ${bytes.length} bytes, but --max-recv-bytes is ${responseBytesMax}`, 'unknown');
 		}
-		return { message: response.decode(bytes), bytes, type: response.getTypeUrl('').slice(1) };
+		return responseOf(response, bytes);
 	}
 
 	/** Opens a stream. Nothing is retried: after a lost connection, the caller must open a new stream. */
@@ -123,7 +123,7 @@ export class Session {
 			send: (message) => void call.write(request.encode(message).finish()),
 			end: () => call.end(),
 			cancel: () => call.cancel(),
-			responses: decodeResponses(call, (bytes) => ({ message: response.decode(bytes), bytes, type: response.getTypeUrl('').slice(1) })),
+			responses: decodeResponses(call, (bytes) => responseOf(response, bytes)),
 		};
 	}
 
@@ -187,6 +187,10 @@ export class Session {
 /** True if a write may or may not have been applied. */
 function isUnknownOutcome(path: string, error: unknown): error is RpcError {
 	return error instanceof RpcError && error.outcome === 'unknown' && !READS.test(path) && outcomeOfText(error.message) !== 'applied';
+}
+
+export function responseOf<Response>(codec: Method<unknown, Response>['response'], bytes: Uint8Array): RpcResponse<Response> {
+	return { message: codec.decode(bytes), bytes, type: codec.getTypeUrl('').slice(1) };
 }
 
 async function* decodeResponses<Response>(

@@ -23,6 +23,7 @@ export interface ChannelOptions {
 
 const CONNECT_MILLISECONDS = 2_000;
 const AUTHENTICATE = '/etcdserverpb.Auth/Authenticate';
+const KEEP_ALIVE = '/etcdserverpb.Lease/LeaseKeepAlive';
 const LOGIN_MILLISECONDS = 10_000;
 /** Errors for an expired token. The server has not executed the request. */
 const TOKEN_ERRORS: ReadonlySet<string> = new Set(['etcdserver: invalid auth token', 'etcdserver: revision of auth store is old']);
@@ -75,6 +76,22 @@ export class Channel {
 				return { ...call, messages: this.#watched(call.messages, connection, options.timeoutMs) };
 			});
 		return new ReplayedCall(await open(), (error) => (mayRetry(error, attempts) ? open() : Promise.reject(error)));
+	}
+
+	/** Renews a lease on a new stream, and returns the response. A member without a leader rejects the stream, which causes a failover. */
+	async keepAlive(request: Uint8Array, options: CallOptions): Promise<Uint8Array> {
+		const call = await this.stream(KEEP_ALIVE, { ...options, metadata: { ...options.metadata, hasleader: 'true' } });
+		call.write(request);
+		const messages = call.messages[Symbol.asyncIterator]();
+		const first = await messages.next();
+		if (first.done === true) {
+			throw new RpcError(GRPC.unavailable, 'the server closed the keep-alive stream without a response');
+		}
+		// etcd's gRPC proxy drops the response if the stream ends earlier. A canceled stream would count as a failed call in the server's metrics.
+		call.end();
+		const cancel = (): void => call.cancel();
+		messages.next().then(cancel, cancel);
+		return first.value;
 	}
 
 	/**

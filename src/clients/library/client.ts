@@ -2,7 +2,7 @@
 import type { Entry } from './entry.ts';
 import { follow, type State } from './follow.ts';
 import type { Key, Keys, Value } from './keys.ts';
-import { grant, Lease, revoke } from './lease.ts';
+import { checkedTtl, grant, Lease, revoke } from './lease.ts';
 import { acquire, Leadership, Lock, type LockOptions, tryAcquire } from './lock.ts';
 import { type Listing, type ListOptions, list, type ReadOptions, read, requestOf } from './reading.ts';
 import { type ClientPorts, type RequestOptions, Requests } from './requests.ts';
@@ -67,7 +67,7 @@ export abstract class ClusterClient implements Disposable {
 			throw new TypeError('ttlSeconds and lease cannot be used together');
 		}
 		const { requests } = this.#ports;
-		const settings = ttlSeconds === undefined ? options : { ...options, lease: (await grant(requests, ttlSeconds, options)).id };
+		const settings = ttlSeconds === undefined ? options : { ...options, lease: (await grant(requests, checkedTtl(ttlSeconds), options)).id };
 		const response = await requests.once('KV/Put', putFrom(key, value, settings), options);
 		return writtenOf(response, numberOf(response.header?.revision));
 	}
@@ -106,7 +106,7 @@ export abstract class ClusterClient implements Disposable {
 
 	/** Grants a lease that is renewed automatically until it is revoked or lost. */
 	async lease(ttlSeconds: number, options: RequestOptions = {}): Promise<Lease> {
-		return Lease.grant(this.#ports, ttlSeconds, options);
+		return Lease.grant(this.#ports, checkedTtl(ttlSeconds), options);
 	}
 
 	/** Revokes a lease and deletes its keys. The lease (for example, `entry.lease`) may have been granted to another process. */

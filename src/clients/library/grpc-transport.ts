@@ -31,8 +31,10 @@ export class GrpcTransport implements Transport {
 
 	async call<M extends Method>(method: M, request: Methods[M]['request'], options: TransportOptions): Promise<Methods[M]['response']> {
 		const codec = CODECS[method];
-		const response = await this.#channel.unary(`/etcdserverpb.${method}`, codec.request.encode(request as never).finish(), options);
-		return codec.response.decode(response) as Methods[M]['response'];
+		const sent = codec.request.encode(request as never).finish();
+		const response =
+			method === 'Lease/LeaseKeepAlive' ? this.#channel.keepAlive(sent, options) : this.#channel.unary(`/etcdserverpb.${method}`, sent, options);
+		return codec.response.decode(await response) as Methods[M]['response'];
 	}
 
 	async *watch(request: WatchCreateRequest, signal: AbortSignal): AsyncGenerator<WatchResponse, void, undefined> {

@@ -1,18 +1,24 @@
-/**
- * Leases that renew themselves (keepalive) and report their loss before the server can expire them. The client measures the TTL from the time it sent
- * the last successful renewal, so its deadline is always earlier than the server's.
- */
+/** Leases that renew themselves (keep-alive.ts) and report their loss before the server can expire them. */
 
-import { Backoff, wait } from './backoff.ts';
 import { LeaseLostError } from './errors.ts';
-import { type ClientPorts, type RequestOptions, type Requests, TIMER_MILLISECONDS_MAX } from './requests.ts';
+import { type LeaseTiming, now, remainingMs, renewals, since, type Timestamp, type Validity, validityOf } from './keep-alive.ts';
+import { type RequestOptions, type Requests, TIMER_MILLISECONDS_MAX } from './requests.ts';
+import type { WatchTransport } from './resumed-watch.ts';
 import { GRPC, RpcError } from './rpc-error.ts';
-import { ClosedError, type Span } from './scope.ts';
+import { ClosedError, type Scope, type Span } from './scope.ts';
 import { numberOf } from './wire.ts';
 
-/** Fractions of the TTL: the renewal interval, and the safety margin before expiry at which the lease counts as lost. */
-const RENEW_AFTER = 1 / 3;
-const MARGIN = 1 / 10;
+/** What leases and locks need of a client. */
+export interface LeasePorts {
+	readonly transport: WatchTransport;
+	readonly requests: Pick<Requests, 'repeatable'>;
+	readonly scope: Scope;
+}
+
+/** The `cause` of the error with which a lease's signal aborts. `error` is that of the last failed renewal, or null. */
+export type Loss = { readonly kind: 'gone' | 'key_deleted' | 'closed' } | { readonly kind: 'not_renewed'; readonly error: unknown };
+
+const TIMING: LeaseTiming = { renewAfter: 1 / 3, lostAfter: 9 / 10, attemptShare: 1 / 3 };
 const TTL_SECONDS_MAX = 9_000_000_000;
 const GRANTS_MAX = 3;
 
@@ -23,39 +29,40 @@ export class Lease implements AsyncDisposable {
 	/** Aborts when the lease is lost or about to expire, after which its keys may disappear. Revoking the lease does not abort the signal. */
 	readonly signal: AbortSignal;
 	readonly #lost = new AbortController();
-	readonly #ports: ClientPorts;
+	readonly #ports: LeasePorts;
 	readonly #span: Span;
-	#renewed: Timestamp;
+	#validity: Validity;
+	#renewalError: unknown = null;
 	#timer: ReturnType<typeof setTimeout> | undefined;
 
-	private constructor(ports: ClientPorts, id: bigint, ttlSeconds: number, sent: Timestamp) {
+	private constructor(ports: LeasePorts, id: bigint, ttlSeconds: number, sent: Timestamp, timing: LeaseTiming) {
 		this.id = id;
 		this.ttlSeconds = ttlSeconds;
 		this.signal = this.#lost.signal;
 		this.#ports = ports;
-		this.#renewed = sent;
+		this.#validity = validityOf(sent, ttlSeconds, timing);
 		this.#span = ports.scope.begin();
 		this.#span.signal.addEventListener('abort', () => this.#ended());
 		this.#armExpiryTimer();
-		void this.#keepAlive();
+		void this.#keepAlive(timing);
 	}
 
-	static async grant(ports: ClientPorts, ttlSeconds: number, options: RequestOptions): Promise<Lease> {
+	static async grant(ports: LeasePorts, ttlSeconds: number, options: RequestOptions, timing = TIMING): Promise<Lease> {
 		for (let attempt = 1; ; attempt++) {
 			const sent = now();
 			const { id, ttlSeconds: granted } = await grant(ports.requests, ttlSeconds, options);
 			// After a slow or retried grant, much of the TTL may already have elapsed. Renew the lease to restart the TTL.
-			const isFresh = since(sent) < RENEW_AFTER * granted * 1_000;
+			const isFresh = since(sent) < timing.renewAfter * granted * 1_000;
 			const began = isFresh ? sent : await renew(ports.requests, id, options);
 			if (began !== null || attempt === GRANTS_MAX) {
-				return new Lease(ports, id, granted, began ?? sent);
+				return new Lease(ports, id, granted, began ?? sent, timing);
 			}
 		}
 	}
 
 	/** The time left until the lease counts as lost, or 0 once it is lost or revoked. It keeps decreasing while this process is suspended. */
 	get remainingMs(): number {
-		return this.#span.signal.aborted ? 0 : Math.max(0, this.ttlSeconds * 1_000 * (1 - MARGIN) - since(this.#renewed));
+		return this.#span.signal.aborted ? 0 : remainingMs(this.#validity);
 	}
 
 	/** Revokes the lease and deletes its keys. */
@@ -68,35 +75,21 @@ export class Lease implements AsyncDisposable {
 		await this.revoke();
 	}
 
-	/** Stops the renewals and aborts `signal` once `check` returns a cause. `check` receives a signal that aborts when the lease ends. */
+	/** Stops the renewals and aborts `signal` once `check` describes the deletion of a key. `check` receives a signal that aborts when the lease ends. */
 	static loseWhen(lease: Lease, check: (ended: AbortSignal) => Promise<string>): void {
-		void check(lease.#span.signal).then((why) => lease.#lose(why));
+		void check(lease.#span.signal).then((why) => lease.#lose(why, { kind: 'key_deleted' }));
 	}
 
-	async #keepAlive(): Promise<void> {
+	/** Continues after any error, until the expiry timer declares the lease lost. */
+	async #keepAlive(timing: LeaseTiming): Promise<void> {
 		const { signal } = this.#span;
-		const everyMs = Math.min(TIMER_MILLISECONDS_MAX, this.ttlSeconds * 1_000 * RENEW_AFTER);
-		const backoff = new Backoff();
-		let pause = everyMs;
-		while (!signal.aborted) {
-			await wait(pause, signal).catch(() => {});
-			const sent = now();
-			try {
-				const timeoutMs = Math.max(1, Math.min(everyMs / 2, this.remainingMs));
-				const { TTL } = await this.#ports.transport.call('Lease/LeaseKeepAlive', { ID: String(this.id) }, { signal, timeoutMs });
-				if (numberOf(TTL) <= 0) {
-					this.#lose('it has expired or was revoked');
-					return;
-				}
-				this.#renewed = sent;
-				this.#armExpiryTimer();
-				backoff.reset();
-				pause = everyMs;
-			} catch {
-				// Retry after any error, until the expiry timer declares the lease lost.
-				pause = Math.min(backoff.next(), everyMs / 2);
-			}
+		const send = (timeoutMs: number) => this.#ports.transport.call('Lease/LeaseKeepAlive', { ID: String(this.id) }, { signal, timeoutMs });
+		for await (const renewal of renewals({ validity: this.#validity, timing, signal }, send)) {
+			this.#validity = renewal.validity;
+			this.#renewalError = renewal.kind === 'failed' ? renewal.error : null;
+			this.#armExpiryTimer();
 		}
+		this.#lose('it has expired or was revoked', { kind: 'gone' });
 	}
 
 	#armExpiryTimer(): void {
@@ -104,14 +97,20 @@ export class Lease implements AsyncDisposable {
 		if (this.#span.signal.aborted) {
 			return;
 		}
-		const left = this.remainingMs;
-		const act = (): void => (this.remainingMs > 0 ? this.#armExpiryTimer() : this.#lose(`it could not be renewed within ${this.ttlSeconds} s`));
-		this.#timer = setTimeout(act, Math.min(left + 1, TIMER_MILLISECONDS_MAX));
+		this.#timer = setTimeout(() => this.#maybeExpire(), Math.min(this.remainingMs + 1, TIMER_MILLISECONDS_MAX));
 	}
 
-	#lose(why: string): void {
+	#maybeExpire(): void {
+		if (this.remainingMs > 0) {
+			this.#armExpiryTimer();
+		} else {
+			this.#lose(`it could not be renewed within ${this.ttlSeconds} s`, { kind: 'not_renewed', error: this.#renewalError });
+		}
+	}
+
+	#lose(why: string, cause: Loss): void {
 		if (!this.#span.signal.aborted) {
-			this.#lost.abort(new LeaseLostError(`lease ${this.id.toString(16)} was lost: ${why}`));
+			this.#lost.abort(new LeaseLostError(`lease ${this.id.toString(16)} was lost: ${why}`, { cause }));
 			this.#span.end();
 		}
 	}
@@ -119,20 +118,25 @@ export class Lease implements AsyncDisposable {
 	#ended(): void {
 		clearTimeout(this.#timer);
 		if (this.#span.signal.reason instanceof ClosedError) {
-			this.#lost.abort(new LeaseLostError(`lease ${this.id.toString(16)} was lost: the client is closed`));
+			const cause: Loss = { kind: 'closed' };
+			this.#lost.abort(new LeaseLostError(`lease ${this.id.toString(16)} was lost: the client is closed`, { cause }));
 		}
 	}
 }
 
-/** Grants a lease without renewing it. The client chooses the ID, which makes the request idempotent. */
-export async function grant(
-	requests: Requests,
-	ttlSeconds: number,
-	options: RequestOptions,
-): Promise<{ readonly id: bigint; readonly ttlSeconds: number }> {
+export function checkedTtl(ttlSeconds: number): number {
 	if (!Number.isSafeInteger(ttlSeconds) || ttlSeconds < 1 || ttlSeconds > TTL_SECONDS_MAX) {
 		throw new TypeError(`ttlSeconds must be an integer from 1 to ${TTL_SECONDS_MAX}, got ${ttlSeconds}`);
 	}
+	return ttlSeconds;
+}
+
+/** Grants a lease without renewing it. The client chooses the ID, which makes the request idempotent. */
+export async function grant(
+	requests: LeasePorts['requests'],
+	ttlSeconds: number,
+	options: RequestOptions,
+): Promise<{ readonly id: bigint; readonly ttlSeconds: number }> {
 	const [random = 0n] = crypto.getRandomValues(new BigUint64Array(1));
 	const id = (random >> 1n) + 1n;
 	try {
@@ -147,14 +151,14 @@ export async function grant(
 }
 
 /** Returns the time at which the renewal was sent, or null if the lease no longer exists. */
-async function renew(requests: Requests, id: bigint, options: RequestOptions): Promise<Timestamp | null> {
+async function renew(requests: LeasePorts['requests'], id: bigint, options: RequestOptions): Promise<Timestamp | null> {
 	const sent = now();
 	const { TTL } = await requests.repeatable('Lease/LeaseKeepAlive', { ID: String(id) }, options);
 	return numberOf(TTL) > 0 ? sent : null;
 }
 
 /** Revokes the lease. It is not an error if the lease no longer exists. */
-export async function revoke(requests: Requests, id: bigint, options: RequestOptions): Promise<void> {
+export async function revoke(requests: LeasePorts['requests'], id: bigint, options: RequestOptions): Promise<void> {
 	try {
 		await requests.repeatable('Lease/LeaseRevoke', { ID: String(id) }, options);
 	} catch (error) {
@@ -162,18 +166,4 @@ export async function revoke(requests: Requests, id: bigint, options: RequestOpt
 			throw error;
 		}
 	}
-}
-
-/** Holds two clock readings, because the monotonic clock stops while the machine sleeps, and the wall clock can be set back. */
-interface Timestamp {
-	readonly monotonic: number;
-	readonly wall: number;
-}
-
-function now(): Timestamp {
-	return { monotonic: performance.now(), wall: Date.now() };
-}
-
-function since({ monotonic, wall }: Timestamp): number {
-	return Math.max(performance.now() - monotonic, Date.now() - wall);
 }

@@ -121,7 +121,7 @@ export interface Methods {
 export type Method = keyof Methods;
 
 export interface WatchCreateRequest extends WireRange {
-	readonly start_revision?: number;
+	readonly start_revision?: WireInteger;
 	readonly progress_notify?: boolean;
 	readonly filters?: readonly number[];
 	readonly prev_kv?: boolean;

@@ -1,13 +1,15 @@
 /** The `elect` command: campaigns in an election, or observes the election's leader. */
+
+import { untilChanged } from '../../../clients/library/feed.ts';
 import { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { showRange } from '../kv/get.ts';
 import { prefixRange } from '../kv/range.ts';
 import { KV } from '../methods.ts';
-import { isDeletion } from '../resumable-watch.ts';
+import { SessionTransport } from '../session-transport.ts';
 import { hold } from './lock.ts';
-import { acquire, waitForEvent } from './ownership.ts';
+import { acquire } from './ownership.ts';
 import { untilSignal } from './signals.ts';
 
 const { SortOrder, SortTarget } = pb.RangeRequest;
@@ -43,17 +45,18 @@ async function observe(context: Context, name: string): Promise<void> {
 	const signal = untilSignal();
 	const { key, end } = prefixRange(`${name}/`);
 	const oldest = { key, range_end: end, limit: longFromNumber(1), sort_order: SortOrder.ASCEND, sort_target: SortTarget.CREATE };
+	const transport = new SessionTransport(session, { isAdmitted: true });
 	while (!signal.aborted) {
 		const response = await session.call(KV.range, oldest);
-		const from = (response.message.header?.revision ?? longFromNumber(0)).add(1);
+		const revision = Number(response.message.header?.revision ?? 0);
 		const leader = response.message.kvs?.[0];
 		if (leader === undefined) {
-			await waitForEvent(session, { key, end, from }, { signal, until: (event) => !isDeletion(event) });
+			await untilChanged(transport, { range: { key, range_end: end }, without: 'delete', revision, signal });
 			continue;
 		}
 		const { header, kvs } = response.message;
 		showRange(context, { ...response, message: { header, kvs } as pb.RangeResponse });
 		out.flush();
-		await waitForEvent(session, { key: leader.key ?? key, from }, { signal, until: () => true });
+		await untilChanged(transport, { range: { key: leader.key ?? key }, without: null, revision, signal });
 	}
 }

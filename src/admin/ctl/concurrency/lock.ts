@@ -5,7 +5,7 @@ import { type Context, EXIT, Failure } from '../command.ts';
 import { showRange } from '../kv/get.ts';
 import { KV } from '../methods.ts';
 import { rawText } from '../raw-text.ts';
-import { acquire, type Ownership } from './ownership.ts';
+import { acquire, describeLoss, type Ownership } from './ownership.ts';
 import { ProcessTree } from './process-tree.ts';
 import { aborted, untilSignal } from './signals.ts';
 
@@ -74,7 +74,7 @@ async function runLocked(
 	}
 }
 
-function lossOf({ key, lost }: Ownership, why: string = lost.reason): string {
+function lossOf({ key, lost }: Ownership, why = describeLoss(lost)): string {
 	return `${rawText(key)} was lost, because ${why}`;
 }
 

@@ -1,5 +1,7 @@
 /** The `lease` commands: grant, revoke, timetolive, list and keep-alive. */
 import type Long from 'long';
+import { now, remainingMs, renewals } from '../../../clients/library/keep-alive.ts';
+import { GRPC, isTemporary, RpcError } from '../../../clients/library/rpc-error.ts';
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint, longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import { type Context, EXIT, Failure, onlyArgument } from '../command.ts';
@@ -8,12 +10,14 @@ import { INT_MAX, parseInteger } from '../flag-values.ts';
 import { formatOf } from '../global-flags.ts';
 import { leaseText, parseId } from '../ids.ts';
 import { type Member, membersOf, objectOf } from '../json.ts';
-import { renew, renewals } from '../keep-alive.ts';
 import { LEASE } from '../methods.ts';
 import { type RpcResponse, textOfError } from '../session.ts';
+import { attemptShareOf, renew, withRaw } from '../session-transport.ts';
 import { headerOnly, show } from '../show.ts';
 
 type Header = pb.ResponseHeader.$Properties | null | undefined;
+
+const RENEW_AFTER = 1 / 3;
 
 export async function grant(context: Context): Promise<void> {
 	const text = onlyArgument(context, 'lease grant command needs TTL argument');
@@ -104,13 +108,24 @@ export async function keepAlive(context: Context): Promise<void> {
 		}
 		return showRenewal(context, response);
 	}
-	for await (const response of renewals(session, id)) {
-		showRenewal(context, response);
-		out.flush();
+	const timing = { renewAfter: RENEW_AFTER, lostAfter: 1, attemptShare: await attemptShareOf(session) };
+	// The TTL is unknown until the first renewal, which is due at once.
+	const validity = { sent: now(), renewMs: 0, lostMs: session.commandMs };
+	for await (const renewal of renewals({ validity, timing }, (timeoutMs) => renew(session, id, timeoutMs).then(withRaw))) {
+		if (renewal.kind === 'renewed') {
+			showRenewal(context, renewal.response.raw);
+			out.flush();
+		} else if (!isTransient(renewal.error) || remainingMs(renewal.validity) === 0) {
+			throw renewal.error;
+		}
 	}
 	if (formatOf(flags) === 'simple') {
 		out.line(`lease ${leaseText(id)} expired or revoked.`);
 	}
+}
+
+function isTransient(error: unknown): boolean {
+	return error instanceof RpcError && (isTemporary(error) || error.code === GRPC.deadlineExceeded);
 }
 
 function showRenewal(context: Context, response: RpcResponse<pb.LeaseKeepAliveResponse.$Shape>): void {

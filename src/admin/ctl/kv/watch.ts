@@ -2,21 +2,21 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { reasonOf } from '../../../base/reason.ts';
-import type { mvccpb, etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
+import type { mvccpb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint } from '../../../protocol/etcdpb/long-id.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { objectOf, toJson } from '../json.ts';
 import { type Parsed, parse } from '../parse.ts';
 import { quoted } from '../quoted.ts';
 import { rawBytes } from '../raw-text.ts';
-import { isDeletion, ResumableWatch, type WatchResponse } from '../resumable-watch.ts';
+import { isDeletion, ResumableWatch, type WatchRequest, type WatchResponse } from '../resumable-watch.ts';
 import { show, showKeyValue } from '../show.ts';
 import { WATCH_FLAGS } from './flags.ts';
 import { prefixRange } from './range.ts';
 import { lineCommands, tokenize } from './txn.ts';
 
 interface WatchSpec {
-	readonly request: pb.WatchCreateRequest.$Properties;
+	readonly request: WatchRequest;
 	/** The command to run for each event, or empty. */
 	readonly command: readonly string[];
 }
@@ -98,7 +98,7 @@ function watchSpecOf({ env }: Context, { args, argsBeforeDashes, flags }: Contex
 	};
 }
 
-function createWatch({ session, warn }: Context, request: WatchSpec['request']): ResumableWatch {
+function createWatch({ session, warn }: Context, request: WatchRequest): ResumableWatch {
 	return new ResumableWatch(session, request, (error) => warn(`Warning: ${error.message}; the watch will resume when a server is reachable`));
 }
 

@@ -1,10 +1,11 @@
 /** A signal ends the wait of `lock` and `elect`, whenever it arrives. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import Long from 'long';
-import { waitForEvent } from '../../../../src/admin/ctl/concurrency/ownership.ts';
+import { SessionTransport } from '../../../../src/admin/ctl/session-transport.ts';
+import { untilChanged } from '../../../../src/clients/library/feed.ts';
 
-const wait = (stream, signal) => waitForEvent({ stream }, { key: Buffer.from('k'), from: Long.ONE }, { signal, until: () => true });
+const wait = (stream, signal) =>
+	untilChanged(new SessionTransport({ stream }, { isAdmitted: true }), { range: { key: Buffer.from('k') }, without: null, revision: 1, signal });
 
 test('ctl: waiting for an event: a signal during the preceding read ends the wait', async () => {
 	await wait(() => assert.fail('a stream was opened'), AbortSignal.abort());
