@@ -30,7 +30,7 @@ const CONNECTION_FLAGS: readonly string[] = ['cacert', 'cert', 'key', 'insecure-
 
 const CHECK: CommandSpec = {
 	name: 'check latency',
-	about: `Usage: quorate check latency --endpoints URL,URL [--data-dir DIR | --wal-dir DIR] [--rounds 200] [--json]
+	long: `Usage: quorate check latency --endpoints URL,URL [--data-dir DIR | --wal-dir DIR] [--rounds 200] [--json]
        quorate check latency --listen http://ADDRESS:PORT
 
 Measures the RTT to the other members' machines and the fsync latency of the local disk before a

@@ -9,7 +9,7 @@ import { printOrExit } from './fatal-exit.ts';
 
 const TEST_CLUSTER: CommandSpec = {
 	name: 'test-cluster',
-	about: `Usage: quorate test-cluster [--members N] [-- COMMAND [ARGUMENT...]]
+	long: `Usage: quorate test-cluster [--members N] [-- COMMAND [ARGUMENT...]]
 
 Starts a cluster of N members (default: 1) for tests, on free ports. Its data is removed on exit.
 

@@ -1,5 +1,5 @@
 /** Parses the command lines of `quorate grpc-proxy` and `quorate gateway` into flag values, help text or a one-line error. */
-import type { Command } from '../admin/ctl/command.ts';
+import type { Command } from '../admin/ctl/command-tree.ts';
 import type { Flag } from '../admin/ctl/flag.ts';
 import type { FlagValues } from '../admin/ctl/flag-values.ts';
 import { flagLines } from '../admin/ctl/help.ts';

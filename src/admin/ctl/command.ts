@@ -3,8 +3,8 @@
  * on demand.
  */
 
+import type { Command as CommandOf } from './command-tree.ts';
 import { EXIT, Failure } from './failure.ts';
-import type { Flag } from './flag.ts';
 import type { FlagValues } from './flag-values.ts';
 import type { Input } from './input.ts';
 import type { Output } from './output.ts';
@@ -13,37 +13,7 @@ import type { Session } from './session.ts';
 export type { Flag, FlagType } from './flag.ts';
 export { EXIT, Failure };
 
-/** Section titles in the help. The group `quorate` holds the commands that etcdctl lacks. */
-export const GROUPS = {
-	kv: 'Key-value commands',
-	maintenance: 'Cluster maintenance commands',
-	concurrency: 'Concurrency commands',
-	authentication: 'Authentication commands',
-	utility: 'Utility commands',
-	quorate: 'Additional commands (not in etcdctl)',
-} as const;
-export type Group = keyof typeof GROUPS;
-
-export interface Command {
-	readonly name: string;
-	/** The argument synopsis that follows the name in the help. */
-	readonly usage?: string;
-	readonly short: string;
-	/** Replaces `short` in the command's own help. */
-	readonly long?: string;
-	readonly examples?: string;
-	/** Set on top-level commands only. */
-	readonly group?: Group;
-	/** Set if an abbreviation of the name would make an abbreviation of an older command ambiguous. */
-	readonly needsFullName?: boolean;
-	readonly flags?: readonly Flag[];
-	/** Flags that subcommands inherit, like cobra's persistent flags. */
-	readonly sharedFlags?: readonly Flag[];
-	readonly commands?: readonly Command[];
-	/** Absent if the command only groups subcommands. */
-	readonly load?: () => Promise<Run>;
-}
-
+export type Command = CommandOf<Run>;
 export type Run = (context: Context) => Promise<void>;
 
 export interface Context {

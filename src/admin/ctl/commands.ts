@@ -17,6 +17,7 @@ export const ROOT: Command = {
 	name: 'quorate ctl',
 	short: 'A command-line client for quorate and etcd clusters, compatible with etcdctl.',
 	sharedFlags: GLOBAL_FLAGS,
+	hidesSharedFlags: true,
 	commands: [
 		...KV_COMMANDS,
 		...MAINTENANCE_COMMANDS,

@@ -46,6 +46,10 @@ export class FlagValues {
 	/** Parses `text` and stores the value. Returns null on success, or an error message such as "must be an integer". */
 	set(flag: Flag, text: string): string | null {
 		const value = TYPES[flag.type].parse(text);
+		const { range } = flag;
+		if (range !== undefined && !(typeof value === 'bigint' && value >= range[0] && value <= range[1])) {
+			return `must be an integer from ${range[0]} to ${range[1]}`;
+		}
 		if (value === null) {
 			return TYPES[flag.type].rule;
 		}

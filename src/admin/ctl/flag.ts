@@ -11,6 +11,10 @@ export interface Flag {
 	readonly type: FlagType;
 	/** The default value, in command-line syntax. If omitted, the default is false, 0 or empty. */
 	readonly default?: string;
+	/** The default to show in the help, for a flag whose actual default is computed. */
+	readonly shownDefault?: string;
+	/** The inclusive bounds of an integer. */
+	readonly range?: readonly [number, number];
 	readonly help: string;
 	/** Set for an etcdctl or etcdutl flag that has no effect in quorate. The text gives the reason, and is printed as a warning if the flag is used. */
 	readonly ignored?: string;

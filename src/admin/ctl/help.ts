@@ -1,6 +1,6 @@
 /** Renders a command's help in etcdctl's layout. */
-import { type Command, type Flag, GROUPS, type Group } from './command.ts';
-import { GLOBAL_FLAGS } from './global-flags.ts';
+import { type Command, GROUPS, type Group } from './command-tree.ts';
+import type { Flag } from './flag.ts';
 
 const NAME_CHARACTERS = 12;
 
@@ -12,9 +12,10 @@ export function helpOf(path: readonly Command[]): string {
 	}
 	const { long, short, examples, commands = [] } = command;
 	const [root = command] = path;
+	const hidden = root.hidesSharedFlags === true ? (root.sharedFlags ?? []) : [];
 	const inherited = path.slice(0, -1).flatMap(({ sharedFlags = [] }) => sharedFlags);
-	const own = [...(command.flags ?? []), ...(command.sharedFlags ?? [])].filter((flag) => !GLOBAL_FLAGS.includes(flag));
-	const parentFlags = inherited.filter((flag) => !GLOBAL_FLAGS.includes(flag));
+	const own = [...(command.flags ?? []), ...(command.sharedFlags ?? [])].filter((flag) => !hidden.includes(flag));
+	const parentFlags = inherited.filter((flag) => !hidden.includes(flag));
 	const name = nameOf(path);
 	const parts = [
 		long ?? short,
@@ -27,9 +28,7 @@ export function helpOf(path: readonly Command[]): string {
 		parentFlags.length === 0 ? '' : `Global Flags:\n${flagLines(parentFlags)}`,
 		[
 			...(commands.length === 0 ? [] : [`Use "${name} [command] --help" for more information about a command.`]),
-			...(root.sharedFlags === GLOBAL_FLAGS
-				? [`Use "${root.name} options" for a list of global command-line options (applies to all commands).`]
-				: []),
+			...(hidden.length > 0 ? [`Use "${root.name} options" for a list of global command-line options (applies to all commands).`] : []),
 		].join('\n'),
 	];
 	return `${parts.filter((part) => part !== '').join('\n\n')}\n`.replaceAll('quorate ctl', root.name);
@@ -62,13 +61,14 @@ export function flagLines(flags: readonly Flag[]): string {
 		({ name, short, type }) => `  ${short === undefined ? '    ' : `-${short}, `}--${name}${type === 'bool' ? '' : ` ${type}`}`,
 	);
 	const width = Math.max(...left.map((text) => text.length)) + 3;
-	return sorted
-		.map((flag, i) => `${(left[i] ?? '').padEnd(width)}${flag.help}${flag.default === undefined ? '' : ` (default ${defaultOf(flag)})`}`)
-		.join('\n');
+	return sorted.map((flag, i) => `${(left[i] ?? '').padEnd(width)}${flag.help}${defaultOf(flag)}`).join('\n');
 }
 
-function defaultOf({ type, default: value = '' }: Flag): string {
-	return type === 'string' ? `"${value}"` : value;
+function defaultOf({ type, default: value, shownDefault = value }: Flag): string {
+	if (shownDefault === undefined || shownDefault === '') {
+		return '';
+	}
+	return ` (default ${type === 'string' ? `"${shownDefault}"` : shownDefault})`;
 }
 
 function indented(text: string): string {

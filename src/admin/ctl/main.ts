@@ -2,7 +2,7 @@
 import type { Writable } from 'node:stream';
 import { must } from '../../base/assert.ts';
 import { timerBound } from '../../base/timer-bound.ts';
-import { EXIT, Failure } from './command.ts';
+import { EXIT, Failure, type Run } from './command.ts';
 import { ROOT } from './commands.ts';
 import type { FlagValues } from './flag-values.ts';
 import { channelOptions, readEnvironment, settingsOf } from './global-flags.ts';
@@ -29,7 +29,7 @@ export async function runCtl(argv: readonly string[], io: ProcessIo = process, n
 	return code;
 }
 
-async function run(parsed: ParseResult, out: Output, io: ProcessIo): Promise<number> {
+async function run(parsed: ParseResult<Run>, out: Output, io: ProcessIo): Promise<number> {
 	if (parsed.kind === 'error') {
 		io.stderr.write(`Error: ${parsed.problem}\nRun '${nameOf(parsed.path)} --help' for usage.\n`);
 		return EXIT.error;

@@ -4,22 +4,22 @@
  */
 import { parseArguments, type SyntaxProblem } from '../../base/arguments/parse.ts';
 import { editDistance, suggestion } from '../../base/arguments/suggestions.ts';
-import type { Command } from './command.ts';
+import type { Command } from './command-tree.ts';
 import { type Flag, flagSuggestion, HELP_FLAG, tableOf } from './flag.ts';
 import { FlagValues } from './flag-values.ts';
 
-export interface Parsed {
+export interface Parsed<Run = unknown> {
 	readonly kind: 'run' | 'help';
 	/** The commands from the root down to the selected one. */
-	readonly path: readonly Command[];
+	readonly path: readonly Command<Run>[];
 	readonly args: readonly string[];
 	/** The number of arguments before `--`, or null if there is no `--`. */
 	readonly argsBeforeDashes: number | null;
 	readonly flags: FlagValues;
 }
-export type ParseResult = Parsed | { readonly kind: 'error'; readonly path: readonly Command[]; readonly problem: string };
+export type ParseResult<Run = unknown> = Parsed<Run> | { readonly kind: 'error'; readonly path: readonly Command<Run>[]; readonly problem: string };
 
-export function parse(root: Command, argv: readonly string[]): ParseResult {
+export function parse<Run>(root: Command<Run>, argv: readonly string[]): ParseResult<Run> {
 	const { path, remaining } = findCommand(root, argv);
 	const command = path.at(-1) ?? root;
 	const flags = new FlagValues([...flagsOf(path), HELP_FLAG]);
@@ -44,7 +44,10 @@ export function flagsOf(path: readonly Command[]): readonly Flag[] {
 }
 
 /** Returns the command's path, and the remaining arguments without the command names. */
-function findCommand(root: Command, argv: readonly string[]): { readonly path: readonly Command[]; readonly remaining: readonly string[] } {
+function findCommand<Run>(
+	root: Command<Run>,
+	argv: readonly string[],
+): { readonly path: readonly Command<Run>[]; readonly remaining: readonly string[] } {
 	const path = [root];
 	const remaining = [...argv];
 	for (let at = nextPositional(path, remaining); at !== null; at = nextPositional(path, remaining)) {
@@ -79,7 +82,7 @@ function nextPositional(path: readonly Command[], argv: readonly string[]): numb
 }
 
 /** Finds a subcommand by name or unambiguous prefix. etcdctl's commands take precedence over quorate's, so that existing abbreviations still work. */
-export function findSubcommand(commands: readonly Command[], arg: string): Command | null {
+export function findSubcommand<Run>(commands: readonly Command<Run>[], arg: string): Command<Run> | null {
 	const exact = commands.find(({ name }) => name === arg);
 	if (exact !== undefined || arg === '') {
 		return exact ?? null;

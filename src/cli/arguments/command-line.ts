@@ -1,25 +1,14 @@
-/** Parses a subcommand's arguments and renders its help, both from a table of flags. The flag syntax is the same as the server's. */
+/** Parses the arguments of a subcommand such as `quorate import`. The flag syntax and the wording of errors are the server's, not etcdctl's. */
 
+import type { Command } from '../../admin/ctl/command-tree.ts';
 import { type Flag, flagSuggestion, HELP_FLAG, tableOf } from '../../admin/ctl/flag.ts';
 import { FlagValues } from '../../admin/ctl/flag-values.ts';
+import { flagLines } from '../../admin/ctl/help.ts';
 import { parseArguments, type SyntaxProblem } from '../../base/arguments/parse.ts';
 import { EXIT_CODES } from '../../base/exit-codes.ts';
-import { wrap } from '../../config/help.ts';
 
-export interface CommandFlag extends Flag {
-	/** The default to show in the help, for flags whose actual default is computed. */
-	readonly shownDefault?: string;
-	/** The inclusive bounds of an integer. */
-	readonly range?: readonly [number, number];
-}
-
-export interface CommandSpec {
-	/** The subcommand's name, as typed after `quorate`. */
-	readonly name: string;
-	/** The help text before the list of flags. */
-	readonly about: string;
-	readonly flags: readonly CommandFlag[];
-}
+/** `name` is what follows `quorate`, and `long` is the help before the list of flags. */
+export type CommandSpec = Required<Pick<Command, 'name' | 'long' | 'flags'>>;
 
 export interface Help {
 	readonly kind: 'help';
@@ -40,12 +29,9 @@ export interface CommandLine {
 	readonly argsBeforeDashes: number | null;
 }
 
-const COLUMNS = 104;
-const INDENT = '        ';
-
 /** `argv` holds the arguments after the command's name. */
 export function readCommandLine(command: CommandSpec, argv: readonly string[]): CommandLine | Help | UsageError {
-	const rows: readonly CommandFlag[] = [...command.flags, HELP_FLAG];
+	const rows = [...command.flags, HELP_FLAG];
 	const { flags: given, args, argsBeforeDashes, problem } = parseArguments(argv, 'go', tableOf(rows));
 	const flags = new FlagValues(rows);
 	const errors = given.flatMap(({ row, text }) => setFlag(flags, row, text) ?? []);
@@ -60,22 +46,14 @@ export function usageError({ name }: CommandSpec, line: string): UsageError {
 	return { kind: 'error', exitCode: EXIT_CODES.bad_flag, line: `quorate: ${line}: see quorate ${name} --help` };
 }
 
-export function helpOf({ about, flags }: CommandSpec): string {
-	const entries = flags.map(({ name, type, help, default: value = '', shownDefault = value }) => {
-		return `  --${name}${type === 'bool' ? '' : ` '${shownDefault}'`}\n${wrap(help, INDENT, COLUMNS)}`;
-	});
-	return `${about}\n\n${entries.join('')}`;
+export function helpOf({ long, flags }: CommandSpec): string {
+	return `${long}\n\nFlags:\n${flagLines(flags)}\n`;
 }
 
 /** Returns null on success, or an error message. */
-function setFlag(flags: FlagValues, row: CommandFlag, text: string): string | null {
+function setFlag(flags: FlagValues, row: Flag, text: string): string | null {
 	const rule = flags.set(row, text);
-	if (row.range === undefined) {
-		return rule === null ? null : `--${row.name}: ${JSON.stringify(text)} ${rule}`;
-	}
-	const [min, max] = row.range;
-	const isInRange = rule === null && flags.integer(row.name) >= min && flags.integer(row.name) <= max;
-	return isInRange ? null : `--${row.name}: ${JSON.stringify(text)} must be an integer from ${min} to ${max}`;
+	return rule === null ? null : `--${row.name}: ${JSON.stringify(text)} ${rule}`;
 }
 
 function describe(command: CommandSpec, { kind, name, argument: arg }: SyntaxProblem): string {

@@ -1,5 +1,6 @@
 /** Parses the command line of `quorate import`: the file, the command's own flags, and the server options that describe the new cluster. */
 
+import type { Flag } from '../../admin/ctl/flag.ts';
 import type { FlagValues } from '../../admin/ctl/flag-values.ts';
 import { BUMP_REVISION } from '../../base/limits.ts';
 import { checkSettings } from '../../config/check.ts';
@@ -17,7 +18,7 @@ import {
 	type Sources,
 } from '../../config/sources/borrowed.ts';
 import type { RecoveryPoint } from '../../services/backups/pitr/catalog.ts';
-import { type CommandFlag, type CommandLine, type CommandSpec, type Help, readCommandLine, type UsageError, usageError } from './command-line.ts';
+import { type CommandLine, type CommandSpec, type Help, readCommandLine, type UsageError, usageError } from './command-line.ts';
 
 const RECOVERY_POINT_FLAGS = { time: 'at', revision: 'at-revision' } as const;
 const TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:[.,]\d{1,9})?)?)\s?(Z|[+-]\d\d:\d\d)$/i;
@@ -83,7 +84,7 @@ const NO_SOURCES: ImportSources = {
 
 const IMPORT: CommandSpec = {
 	name: 'import',
-	about: `Usage: quorate import FILE [flags]
+	long: `Usage: quorate import FILE [flags]
        quorate import --from TARGET --at TIME | --at-revision REVISION [flags]
 
 Creates the data directory of a new cluster from a snapshot (etcdctl snapshot save), or from the log
@@ -107,7 +108,7 @@ environment variables. A flag on the command line takes precedence.`,
 		serverFlag('config-file', "The member's configuration file."),
 		serverFlag('data-dir', 'The directory to create. It must not contain data.'),
 		serverFlag('wal-dir', 'The directory for the WAL, as for the server. It must not contain a WAL.'),
-		serverFlag('value-compression', 'With off, values are stored uncompressed, so that releases before 0.3.0 can open the data.'),
+		serverFlag('value-compression', 'With off, values are stored uncompressed.'),
 		serverFlag('name', 'Name of this member, as in --initial-cluster.'),
 		serverFlag('initial-cluster', 'All founding members, in the same format as for the server.'),
 		serverFlag('initial-cluster-token', 'The same value as for the server.'),
@@ -128,7 +129,6 @@ environment variables. A flag on the command line takes precedence.`,
 			name: 'lease-ttl',
 			type: 'uint',
 			range: [1, LEASE_SECONDS_MAX],
-			shownDefault: '',
 			help: 'Give every lease this TTL in seconds, so that no key expires while you inspect a copy. Do not use it for a cluster that clients will use.',
 		},
 		{
@@ -188,7 +188,7 @@ export function readImportArguments(argv: readonly string[], sources = NO_SOURCE
 	return { kind: 'import', file, skipHashCheck, ...shared, ...leases, ...earlier };
 }
 
-function serverFlag(name: OptionName, help: string): CommandFlag {
+function serverFlag(name: OptionName, help: string): Flag {
 	return { name, type: 'string', shownDefault: shownDefault(name), help };
 }
 

@@ -29,7 +29,7 @@ const HOSTS = ['localhost', '127.0.0.1', '::1'];
 
 const PKI: CommandSpec = {
 	name: 'pki',
-	about: `Usage: quorate pki init [flags]
+	long: `Usage: quorate pki init [flags]
        quorate pki issue member NAME... [flags]
        quorate pki issue client NAME... [flags]
        quorate pki issue proxy NAME... [flags]

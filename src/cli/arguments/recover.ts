@@ -21,7 +21,7 @@ const DIRECTORIES_MAX = 100;
 
 const RECOVER: CommandSpec = {
 	name: 'recover',
-	about: `Usage: quorate recover DIR... [flags]
+	long: `Usage: quorate recover DIR... [flags]
 
 Recovers a cluster that has permanently lost its quorum. Each DIR is a surviving data directory, or a
 copy of one. No member may be running on it.

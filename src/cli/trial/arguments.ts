@@ -24,7 +24,7 @@ const MILLISECONDS_MIN = 1_000;
 
 export const TRIAL: CommandSpec = {
 	name: 'trial',
-	about: `Usage: quorate trial --source URL[,URL...] [flags] [-- ETCD_FLAGS]
+	long: `Usage: quorate trial --source URL[,URL...] [flags] [-- ETCD_FLAGS]
        quorate trial SNAPSHOT_FILE [flags] [-- ETCD_FLAGS]
 
 Shows whether quorate would work for an etcd cluster. It copies the data into a temporary member,
