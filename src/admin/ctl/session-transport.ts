@@ -1,12 +1,13 @@
 /** Runs the client library's watches, leases and locks over a command's session, with the command's timeout, token and error messages. */
 import type Long from 'long';
+import { CODECS } from '../../clients/library/grpc-transport.ts';
 import { isResumable, type WatchTransport } from '../../clients/library/resumed-watch.ts';
 import { DroppedError, GRPC, isFromLearner, type RpcError } from '../../clients/library/rpc-error.ts';
 import type { TransportOptions } from '../../clients/library/transport.ts';
 import type { Method, Methods, WatchCreateRequest } from '../../clients/library/wire.ts';
 import type { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { EXIT, Failure } from './failure.ts';
-import { KV, LEASE, type Method as SessionMethod, WATCH } from './methods.ts';
+import { LEASE, WATCH } from './methods.ts';
 import { type RpcResponse, responseOf, type Session, type Stream, textOfError } from './session.ts';
 
 /** A message as the library reads it, with the response that a command prints. */
@@ -19,16 +20,6 @@ export interface SessionTransportOptions {
 	readonly onOutage?: (error: RpcError) => void;
 }
 
-const METHODS: Readonly<Record<Method, SessionMethod<never, unknown>>> = {
-	'KV/Range': KV.range,
-	'KV/Put': KV.put,
-	'KV/DeleteRange': KV.deleteRange,
-	'KV/Txn': KV.txn,
-	'KV/Compact': KV.compact,
-	'Lease/LeaseGrant': LEASE.grant,
-	'Lease/LeaseRevoke': LEASE.revoke,
-	'Lease/LeaseKeepAlive': LEASE.keepAlive,
-};
 /** Limits consecutive login retries. Otherwise an invalid --auth-jwt-token, which cannot be renewed, would be retried forever. */
 const STALE_LOGINS_MAX = 3;
 
@@ -52,7 +43,7 @@ export class SessionTransport implements WatchTransport<WithRaw<pb.WatchResponse
 		const response =
 			method === 'Lease/LeaseKeepAlive'
 				? renew(this.#session, (request as pb.LeaseKeepAliveRequest.$Properties).ID as Long, timeoutMs)
-				: this.#session.call(METHODS[method], request as never, timeoutMs);
+				: this.#session.call({ path: `/etcdserverpb.${method}`, ...CODECS[method] }, request as never, timeoutMs);
 		return (await response).message as Methods[M]['response'];
 	}
 

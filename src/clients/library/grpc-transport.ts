@@ -8,10 +8,10 @@ import type { Method, Methods, WatchCreateRequest, WatchResponse } from './wire.
 /** A loose type for the generated protobuf codecs. Their own types require Long for 64-bit fields, although numbers and strings also work. */
 interface Codec {
 	readonly request: { encode(message: never): { finish(): Uint8Array } };
-	readonly response: { decode(bytes: Uint8Array): unknown };
+	readonly response: { decode(bytes: Uint8Array): unknown; getTypeUrl(prefix?: string): string };
 }
 
-const CODECS: Readonly<Record<Method, Codec>> = {
+export const CODECS: Readonly<Record<Method, Codec>> = {
 	'KV/Range': { request: pb.RangeRequest, response: pb.RangeResponse },
 	'KV/Put': { request: pb.PutRequest, response: pb.PutResponse },
 	'KV/DeleteRange': { request: pb.DeleteRangeRequest, response: pb.DeleteRangeResponse },
