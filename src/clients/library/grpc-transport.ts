@@ -8,10 +8,10 @@ import type { Method, Methods, WatchCreateRequest, WatchResponse } from './wire.
 /** A loose type for the generated protobuf codecs. Their own types require Long for 64-bit fields, although numbers and strings also work. */
 interface Codec {
 	readonly request: { encode(message: never): { finish(): Uint8Array } };
-	readonly response: { decode(bytes: Uint8Array): unknown };
+	readonly response: { decode(bytes: Uint8Array): unknown; getTypeUrl(prefix?: string): string };
 }
 
-const CODECS: Readonly<Record<Method, Codec>> = {
+export const CODECS: Readonly<Record<Method, Codec>> = {
 	'KV/Range': { request: pb.RangeRequest, response: pb.RangeResponse },
 	'KV/Put': { request: pb.PutRequest, response: pb.PutResponse },
 	'KV/DeleteRange': { request: pb.DeleteRangeRequest, response: pb.DeleteRangeResponse },
@@ -31,8 +31,10 @@ export class GrpcTransport implements Transport {
 
 	async call<M extends Method>(method: M, request: Methods[M]['request'], options: TransportOptions): Promise<Methods[M]['response']> {
 		const codec = CODECS[method];
-		const response = await this.#channel.unary(`/etcdserverpb.${method}`, codec.request.encode(request as never).finish(), options);
-		return codec.response.decode(response) as Methods[M]['response'];
+		const sent = codec.request.encode(request as never).finish();
+		const response =
+			method === 'Lease/LeaseKeepAlive' ? this.#channel.keepAlive(sent, options) : this.#channel.unary(`/etcdserverpb.${method}`, sent, options);
+		return codec.response.decode(await response) as Methods[M]['response'];
 	}
 
 	async *watch(request: WatchCreateRequest, signal: AbortSignal): AsyncGenerator<WatchResponse, void, undefined> {
