@@ -1,4 +1,4 @@
-/** Units of time, exponential backoff, and a parser for durations in Go's notation: 10m0s, 1.5h, 100ms. */
+/** Units of time, exponential backoff, and the parsing and formatting of durations in Go's notation: 10m0s, 1.5h, 100ms. */
 
 export const MILLISECONDS_PER_SECOND = 1_000;
 export const MILLISECONDS_PER_HOUR = 3_600_000;
@@ -20,6 +20,48 @@ export function parseDuration(text: string): number | null {
 		read += part.length;
 	}
 	return text !== '' && read === text.length ? total : null;
+}
+
+/** Formats an option's value in the largest unit that is exact: 10m, 1500ms. Members compare these texts, so the form must not change. */
+export function showDuration(milliseconds: number): string {
+	if (milliseconds === 0) {
+		return '0s';
+	}
+	for (const [unit, size] of [
+		['h', 3_600_000],
+		['m', 60_000],
+		['s', 1_000],
+	] as const) {
+		if (milliseconds % size === 0 && milliseconds > 0) {
+			return `${milliseconds / size}${unit}`;
+		}
+	}
+	return `${milliseconds}ms`;
+}
+
+/** Formats like Go's time.Duration, for etcd's outputs: 1.234567ms, 2m3.5s. */
+export function showGoDuration(milliseconds: number): string {
+	const nanoseconds = Math.round(milliseconds * 1e6);
+	if (nanoseconds === 0) {
+		return '0s';
+	}
+	for (const [unit, size] of [
+		['ns', 1],
+		['µs', 1e3],
+		['ms', 1e6],
+	] as const) {
+		if (nanoseconds < size * 1e3) {
+			return `${trimmed(nanoseconds / size)}${unit}`;
+		}
+	}
+	const minutes = Math.floor(nanoseconds / 60e9);
+	const seconds = `${trimmed((nanoseconds - minutes * 60e9) / 1e9)}s`;
+	const hours = Math.floor(minutes / 60);
+	return `${hours > 0 ? `${hours}h` : ''}${minutes > 0 ? `${minutes % 60}m` : ''}${seconds}`;
+}
+
+function trimmed(value: number): string {
+	return String(Number(value.toFixed(9)));
 }
 
 /** Returns a function that converts milliseconds to ticks. It rounds up, so that no timeout fires early. */

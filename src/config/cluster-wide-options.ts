@@ -1,7 +1,7 @@
 /** The cluster-wide options that a new member inherits from the cluster when it joins with --join-token. */
 import { resolve } from 'node:path';
+import { showDuration } from '../base/duration.ts';
 import type { Config } from './config.ts';
-import { showDuration } from './duration.ts';
 
 /** Keyed by option name. */
 export function clusterWideOptions(config: Config): Readonly<Record<string, string>> {

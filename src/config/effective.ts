@@ -1,7 +1,7 @@
 /** Renders the effective configuration, with secrets redacted: as annotated YAML for `quorate config check`, and as startup log fields. */
 
+import { showDuration } from '../base/duration.ts';
 import type { Config } from './config.ts';
-import { showDuration } from './duration.ts';
 import type { Configured } from './load.ts';
 import { OPTION_NAMES, type OptionName, optionSpec, RENAMED } from './options/table.ts';
 import type { Setting } from './setting.ts';

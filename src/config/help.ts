@@ -1,7 +1,7 @@
 /** Generates the text of --help from the option table. */
 
-import { showByteSize } from '../base/arguments/sizes.ts';
-import { showDuration } from './duration.ts';
+import { showDuration } from '../base/duration.ts';
+import { showBytes } from '../base/text/quantities.ts';
 import { environmentName, GROUPS, type OptionName, optionSpec, shownDefault } from './options/table.ts';
 
 /** The name under which the server was called. */
@@ -97,7 +97,7 @@ export function rangeText(name: OptionName): string {
 	switch (spec.type) {
 		case 'integer':
 			if (spec.unit === 'bytes') {
-				return spec.min < 0 ? ' Accepts a unit, as in 8GiB.' : ` From ${showByteSize(spec.min)} to ${showByteSize(spec.max)}.`;
+				return spec.min < 0 ? ' Accepts a unit, as in 8GiB.' : ` From ${showBytes(spec.min)} to ${showBytes(spec.max)}.`;
 			}
 			return spec.min < 0 ? '' : ` From ${spec.min} to ${spec.max} ${spec.unit}.`;
 		case 'duration':

@@ -3,7 +3,6 @@
  * way and garbage is collected late. With much memory, the fixed limits of base/limits.ts apply instead.
  */
 
-import { showByteSize } from '../base/arguments/sizes.ts';
 import { MEBIBYTE } from '../base/bytes.ts';
 import {
 	APPLY_BYTES_MAX,
@@ -13,6 +12,7 @@ import {
 	WATCH_UNACKED_BYTES_MAX,
 	WORKER_BYTES_MAX,
 } from '../base/limits.ts';
+import { showBytes } from '../base/text/quantities.ts';
 
 /** All values are in bytes. */
 export interface MemoryBudget {
@@ -53,7 +53,7 @@ export function budgetWarnings(values: Readonly<Record<'memory-budget' | 'max-re
 		return [];
 	}
 	return [
-		`--memory-budget: ${budget} bytes is below the minimum of ${showByteSize(input + output)}, and is raised; a size can have a unit, as in 512MiB`,
+		`--memory-budget: ${budget} bytes is below the minimum of ${showBytes(input + output)}, and is raised; a size can have a unit, as in 512MiB`,
 	];
 }
 

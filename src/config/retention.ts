@@ -1,7 +1,6 @@
 /** Parses --auto-compaction-retention as etcd does. Its meaning depends on --auto-compaction-mode. */
 import { parseSignedDuration } from '../base/arguments/scalars.ts';
-import { MILLISECONDS_PER_DAY, MILLISECONDS_PER_HOUR, parseDuration } from '../base/duration.ts';
-import { showDuration } from './duration.ts';
+import { MILLISECONDS_PER_DAY, MILLISECONDS_PER_HOUR, parseDuration, showDuration } from '../base/duration.ts';
 
 export type AutoCompaction =
 	| { readonly mode: 'off' }

@@ -1,8 +1,9 @@
 /** Parses and validates each option's value in isolation. Rules that involve several options are in check.ts. */
 import { parseBoolean, parseSignedDuration, parseWholeNumber } from '../base/arguments/scalars.ts';
-import { parseByteSize, parseMegabytesPerSecond, SIZE_RULE, showByteSize } from '../base/arguments/sizes.ts';
+import { parseByteSize, parseMegabytesPerSecond, SIZE_RULE } from '../base/arguments/sizes.ts';
 import { unreachable } from '../base/assert.ts';
-import { showDuration } from './duration.ts';
+import { showDuration } from '../base/duration.ts';
+import { showBytes } from '../base/text/quantities.ts';
 import { type ClusterMember, parseInitialCluster } from './initial-cluster.ts';
 import type { OptionSpec } from './options/spec.ts';
 import { OPTION_NAMES, type OPTIONS, type OptionName, optionSpec } from './options/table.ts';
@@ -118,7 +119,7 @@ function parseSize(spec: { readonly min: number; readonly max: number }, text: s
 		return { ok: false, rule: SIZE_RULE };
 	}
 	if (bytes < spec.min || bytes > spec.max) {
-		return { ok: false, rule: `must be a size from ${showByteSize(spec.min)} to ${showByteSize(spec.max)}` };
+		return { ok: false, rule: `must be a size from ${showBytes(spec.min)} to ${showBytes(spec.max)}` };
 	}
 	return { ok: true, value: Number(bytes) };
 }

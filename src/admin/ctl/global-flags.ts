@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs';
 import type { ConnectionOptions } from 'node:tls';
 import { type Environment, variableName, variablesWith } from '../../base/arguments/variables.ts';
+import { showGoDuration } from '../../base/duration.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { timerBound } from '../../base/timer-bound.ts';
 import type { ChannelOptions } from '../../clients/library/channel.ts';
 import { EXIT, Failure, type Flag } from './command.ts';
-import { showDuration } from './duration.ts';
 import { normalizeEndpoints } from './endpoint-list.ts';
 import type { FlagValues } from './flag-values.ts';
 
@@ -72,7 +72,7 @@ export function readEnvironment(flags: FlagValues, env: Environment): readonly s
 /** Returns one ETCDCTL_NAME=value line per global flag, for --debug. Secrets are hidden. */
 export function settingsOf(flags: FlagValues): readonly string[] {
 	return GLOBAL_FLAGS.map(({ name, type }) => {
-		const value = type === 'duration' ? showDuration(flags.milliseconds(name)) : flags.shown(name);
+		const value = type === 'duration' ? showGoDuration(flags.milliseconds(name)) : flags.shown(name);
 		return `${variableName(PREFIX, name)}=${SECRET.has(name) && value !== '' ? '(hidden)' : value}`;
 	});
 }

@@ -1,4 +1,4 @@
-/** Parses and formats the values of size options. */
+/** Parses the values of size options. */
 import { parseWholeNumber } from './scalars.ts';
 
 const BINARY_UNITS = { KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30, TiB: 2 ** 40 };
@@ -24,10 +24,4 @@ export function parseMegabytesPerSecond(text: string): number | null {
 	const size = text.trim().replace(/(?<=[a-z])\/s$/i, '');
 	const [megabytes, bytes] = [parseWholeNumber(size), parseByteSize(size)];
 	return bytes === null ? null : Number(megabytes ?? Number(bytes) / UNITS.MB);
-}
-
-/** Uses the largest binary unit that needs no rounding. */
-export function showByteSize(bytes: number): string {
-	const [unit, factor] = Object.entries(BINARY_UNITS).findLast(([, each]) => bytes >= each && bytes % each === 0) ?? ['', 1];
-	return `${bytes / factor}${unit}`;
 }

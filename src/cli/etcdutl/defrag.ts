@@ -2,8 +2,8 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Context, EXIT, Failure } from '../../admin/ctl/command.ts';
-import { sizeText } from '../../admin/ctl/sizes.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { sizeText } from '../../base/text/quantities.ts';
 import { isSweepPending } from '../../state/mvcc/compaction.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { throttleProgress } from '../../storage/etcd/import.ts';

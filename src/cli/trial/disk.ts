@@ -2,8 +2,8 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync, realpathSync, statfsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { sizeText } from '../../admin/ctl/sizes.ts';
 import { orNull } from '../../base/reason.ts';
+import { sizeText } from '../../base/text/quantities.ts';
 import { freeBytesOf } from '../../storage/fs/full-disk.ts';
 
 /** A trial leaves this much for other programs, including the next WAL segment of an etcd. */

@@ -1,7 +1,7 @@
 /** Judges what a cluster would gain. A gain is `likely` only if the trial has measured it, or if a benchmark has shown it under such conditions. */
-import { sizeText } from '../../admin/ctl/sizes.ts';
+
 import { MILLISECONDS_PER_DAY, MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
-import { showAge, showRoughly } from '../../clients/status/format.ts';
+import { showAge, showRoughly, sizeText } from '../../base/text/quantities.ts';
 import type { Conditions } from './source-metrics.ts';
 
 export interface Prospect {

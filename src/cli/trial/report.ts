@@ -1,7 +1,6 @@
 /** The result of a trial, and its text. With --json, the same object is printed, so its fields must remain backward compatible. */
 
-import { sizeText } from '../../admin/ctl/sizes.ts';
-import { showMs, showRate } from '../../clients/status/format.ts';
+import { showMs, showRate, sizeText } from '../../base/text/quantities.ts';
 import { wrap } from '../../config/help.ts';
 import { type FileRead, fileReadText } from '../../config/launch/files-read.ts';
 import type { Footprint } from './copy.ts';

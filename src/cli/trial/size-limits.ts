@@ -1,5 +1,5 @@
 /** Compares etcd's data with the limits that quorate would have. */
-import { sizeText } from '../../admin/ctl/sizes.ts';
+import { sizeText } from '../../base/text/quantities.ts';
 import { QUOTA_BYTES_DEFAULT } from '../../config/check.ts';
 import { LIMIT_OPTIONS } from '../../config/options/limit.ts';
 import type { ConfigurationCheck } from './configuration.ts';

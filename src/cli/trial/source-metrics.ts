@@ -1,6 +1,6 @@
 /** Extracts what a trial uses from a member's /metrics page. A figure is null if the member does not report it. */
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
-import { meanOf, quantileMs, readSamples, type Samples, samplesOf, totalOf } from '../../clients/status/metric-lines.ts';
+import { meanOf, quantileMs, readSamples, type Samples, samplesOf, totalOf } from '../../base/text/metric-lines.ts';
 
 /** These cover the time since the member started. */
 export interface Conditions {

@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sizeText } from '../../admin/ctl/sizes.ts';
+import { sizeText } from '../../base/text/quantities.ts';
 import type { TrialArguments } from './arguments.ts';
 import { Backlog } from './backlog.ts';
 import type { ConfigurationCheck } from './configuration.ts';

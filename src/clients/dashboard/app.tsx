@@ -1,7 +1,7 @@
 /** The dashboard's root component: the navigation bar, the stale-data banner, the health headline and the current view. Number keys switch views. */
 import { useEffect, useState } from 'preact/hooks';
+import { showAge } from '../../base/text/quantities.ts';
 import type { Alert, ClusterState } from '../../protocol/interfaces/dashboard-state.ts';
-import { showAge } from '../status/format.ts';
 import { titleOf } from '../status/member-title.ts';
 import { AlertsView } from './alerts/view.tsx';
 import { MigrationPanel } from './cluster/migration.tsx';

@@ -1,5 +1,5 @@
 /** Each follower's replication latency: the time from when the leader sends a batch of entries until the follower confirms its fsync. */
-import { quantileMs, type Scrape, samplesOf } from './metric-lines.ts';
+import { quantileMs, type Scrape, samplesOf } from '../../base/text/metric-lines.ts';
 
 export interface AckLatency {
 	readonly p50: number;

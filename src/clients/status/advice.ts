@@ -1,6 +1,6 @@
 /** Words the recommendation of a leader: which member should lead, why, and what happens next. The decision is made in raft/placement/policy.ts. */
 
-import { showAge, showRoughly } from './format.ts';
+import { showAge, showRoughly } from '../../base/text/quantities.ts';
 import type { PlacedMember, Placement } from './placement.ts';
 import { shellWord } from './shell-word.ts';
 

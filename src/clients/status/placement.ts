@@ -1,6 +1,7 @@
 /** Prepares the RTT matrix and the predicted write latencies for the dashboard and for `quorate check latency`. */
+
+import { showAge, showRate, showRoughly } from '../../base/text/quantities.ts';
 import type { ClusterState, MemberRow, PlacementState } from '../../protocol/interfaces/dashboard-state.ts';
-import { showAge, showRate, showRoughly } from './format.ts';
 import { titleOf } from './member-title.ts';
 import { leaderOf } from './stream-state.ts';
 

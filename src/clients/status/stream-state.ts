@@ -1,6 +1,7 @@
 /** Builds the page's state from the event stream: the latest cluster state, and each member's recent metric scrapes for charts and rates. */
+
+import { readSamples, type Samples, type Scrape } from '../../base/text/metric-lines.ts';
 import type { ClusterEvent, ClusterState, MemberRow, MemberState, ReportedState } from '../../protocol/interfaces/dashboard-state.ts';
-import { readSamples, type Samples, type Scrape } from './metric-lines.ts';
 import type { RttSample } from './rtt-history.ts';
 
 export interface StreamState {

@@ -5,7 +5,7 @@
 
 import { parseSignedDuration, parseWholeNumber } from '../../base/arguments/scalars.ts';
 import { parseByteSize } from '../../base/arguments/sizes.ts';
-import { showDuration } from '../duration.ts';
+import { showDuration } from '../../base/duration.ts';
 import { FORMERLY_ETCD, isOwnOption, type OptionName, optionSpec } from '../options/table.ts';
 import { fitRetention } from '../retention.ts';
 import type { Setting } from '../setting.ts';

@@ -1,5 +1,5 @@
 /** Keeps the recent values of the metrics from which alerts are derived. */
-import { readSamples, type Scrape } from '../../clients/status/metric-lines.ts';
+import { readSamples, type Scrape } from '../../base/text/metric-lines.ts';
 
 /** By member ID, oldest first. */
 export type Scrapes = ReadonlyMap<string, readonly Scrape[]>;

@@ -4,7 +4,7 @@
  */
 
 import { SLOW_RTT_MILLISECONDS } from '../../base/limits.ts';
-import { showAge } from '../../clients/status/format.ts';
+import { showAge, showMs } from '../../base/text/quantities.ts';
 import { listOf, titleIn, titleOf } from '../../clients/status/member-title.ts';
 import type { Alert, ElectionState, LinkState, MemberRow, MemberState, SlowCause } from '../../protocol/interfaces/dashboard-state.ts';
 import type { Scrapes } from './alert-metrics.ts';
@@ -417,8 +417,4 @@ function exposure(fresh: readonly MemberRow[]): readonly Alert[] {
 
 function leaderOf(states: readonly MemberState[]): MemberState | undefined {
 	return states.filter(({ role }) => role === 'leader').toSorted((a, b) => b.term - a.term)[0];
-}
-
-function showMs(milliseconds: number): string {
-	return milliseconds.toFixed(milliseconds >= 10 ? 0 : 1);
 }

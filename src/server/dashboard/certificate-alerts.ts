@@ -1,7 +1,7 @@
 /** Alerts about a member's TLS files, from its latest metrics. */
 import { MILLISECONDS_PER_DAY, MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
+import { type Samples, samplesOf } from '../../base/text/metric-lines.ts';
 import { titleOf } from '../../clients/status/member-title.ts';
-import { type Samples, samplesOf } from '../../clients/status/metric-lines.ts';
 import type { Alert, MemberRow } from '../../protocol/interfaces/dashboard-state.ts';
 
 const EXPIRY_DAYS = 30;

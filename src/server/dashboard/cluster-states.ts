@@ -4,7 +4,7 @@
  */
 
 import { parseObject } from '../../base/json.ts';
-import type { Scrape } from '../../clients/status/metric-lines.ts';
+import type { Scrape } from '../../base/text/metric-lines.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { ClusterState, ElectionState, MemberRow, MemberState } from '../../protocol/interfaces/dashboard-state.ts';
 import type { MemberRecord } from '../../state/members/record.ts';

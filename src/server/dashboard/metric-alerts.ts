@@ -5,9 +5,9 @@
  * deadline is enough to make requests fail.
  */
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
-import { showBytes, showMs } from '../../clients/status/format.ts';
+import { increases, quantileMs, type Scrape, totalOf } from '../../base/text/metric-lines.ts';
+import { showBytes, showMs } from '../../base/text/quantities.ts';
 import { titleOf } from '../../clients/status/member-title.ts';
-import { increases, quantileMs, type Scrape, totalOf } from '../../clients/status/metric-lines.ts';
 import type { Alert, MemberRow } from '../../protocol/interfaces/dashboard-state.ts';
 import type { Scrapes } from './alert-metrics.ts';
 

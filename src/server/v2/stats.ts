@@ -3,7 +3,7 @@
  * leader uptime are local to this member. Latencies are the RTTs of the probes between members.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
+import { showGoDuration } from '../../base/duration.ts';
 import type { ApiWorker, LeaderView } from '../../protocol/interfaces/api-worker.ts';
 import type { AppendStats, LatencyStats, PeerStats } from '../../protocol/messages.ts';
 import { readV2Stats } from '../../state/v2/stats.ts';
@@ -36,9 +36,6 @@ export class ReadCounts {
 		}
 	}
 }
-
-const MINUTE = 60 * MILLISECONDS_PER_SECOND;
-const HOUR = 60 * MINUTE;
 
 const STATES: Readonly<Record<LeaderView['role'], string>> = {
 	follower: 'StateFollower',
@@ -131,18 +128,4 @@ function serveStore(response: ServerResponse, { worker, collectCounts }: V2Stats
 
 function sendStats(response: ServerResponse, stats: object): void {
 	send(response, 200, { 'Content-Type': 'application/json' }, JSON.stringify(stats));
-}
-
-/** Formats like Go's Duration: 350ms, 1.5s, 1h2m3s. */
-export function showGoDuration(milliseconds: number): string {
-	if (milliseconds === 0) {
-		return '0s';
-	}
-	if (milliseconds < MILLISECONDS_PER_SECOND) {
-		return `${milliseconds}ms`;
-	}
-	const hours = Math.floor(milliseconds / HOUR);
-	const minutes = Math.floor((milliseconds % HOUR) / MINUTE);
-	const seconds = (milliseconds % MINUTE) / MILLISECONDS_PER_SECOND;
-	return `${hours > 0 ? `${hours}h` : ''}${hours > 0 || minutes > 0 ? `${minutes}m` : ''}${seconds}s`;
 }

@@ -2,6 +2,8 @@
  * Checks the source's members for v2 data, which is not migrated, for clients that still watch them, and for what would weaken the fence. A check
  * that cannot run is reported as such.
  */
+import { readMetric } from '../../base/text/metric-lines.ts';
+import { compareVersions } from '../../base/text/version-order.ts';
 import type { Report } from '../../state/migration/record.ts';
 import type { SourceClient, SourceMember, SourceStatus } from './source.ts';
 
@@ -19,12 +21,12 @@ export interface SurveyOptions {
 type Pages = Pick<SourceClient, 'page' | 'endpoint'>;
 
 /** etcd 3.6 has no v2 API. Before it, a NOSPACE alarm replaces the effect of a CORRUPT alarm, and a rejected put can still raise that alarm. */
-const MODERN = [3, 6, 0] as const;
+const MODERN = '3.6.0';
 /** Before this version, raising an alarm replaces etcd's applier with one that has no permission checks. No API call restores them under an alarm. */
-const KEEPS_AUTH = [3, 5, 36] as const;
+const KEEPS_AUTH = '3.5.36';
 const QUOTA_MARGIN_BYTES = 16 * 2 ** 20;
 const V2_ADVICE = 'v2 data is not moved; use quorate migrate start --discard-v2 to accept that';
-export const AUTH_BYPASS_ADVICE = `upgrade etcd to ${KEEPS_AUTH.join('.')} or later, or use quorate migrate start --allow-auth-bypass to accept that`;
+export const AUTH_BYPASS_ADVICE = `upgrade etcd to ${KEEPS_AUTH} or later, or use quorate migrate start --allow-auth-bypass to accept that`;
 
 export async function surveySource(
 	source: Pages,
@@ -89,7 +91,7 @@ async function surveyMetrics(
 	{ endpoint, version }: Responder,
 ): Promise<{ readonly watchers: number; readonly obstacles: readonly string[]; readonly unchecked: readonly string[] }> {
 	const page = await source.page(endpoint, '/metrics');
-	const metric = (name: string): number => Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(page?.text ?? '')?.[1]);
+	const metric = (name: string): number => readMetric(page?.text ?? '', name) ?? Number.NaN;
 	const streams = metric('etcd_debugging_mvcc_watch_stream_total');
 	const quota = metric('etcd_server_quota_backend_bytes');
 	// A negative quota is disabled.
@@ -105,7 +107,6 @@ async function surveyMetrics(
 }
 
 /** False if the version cannot be parsed. */
-function isAtLeast(version: string, least: readonly number[]): boolean {
-	const parts = /^(\d+)\.(\d+)\.(\d+)/.exec(version)?.slice(1).map(Number);
-	return parts !== undefined && (parts.map((part, i) => part - (least[i] ?? 0)).find((difference) => difference !== 0) ?? 0) >= 0;
+function isAtLeast(version: string, least: string): boolean {
+	return compareVersions(version, least) >= 0;
 }

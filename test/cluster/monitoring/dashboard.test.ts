@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { after, before, test } from 'node:test';
 import type { Browser } from 'playwright-core';
 import type { PlacementResult } from '../../../src/admin/ctl/extras/placement-report.ts';
-import { showMs } from '../../../src/clients/status/format.ts';
+import { showMs } from '../../../src/base/text/quantities.ts';
 import type { LeaderRttHistory } from '../../../src/protocol/interfaces/dashboard-state.ts';
 import { LeaseClient } from '../../support/clients/lease-client.ts';
 import { quorateCtl } from '../../support/clients/quorate-ctl.ts';

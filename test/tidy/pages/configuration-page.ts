@@ -1,5 +1,5 @@
 /** Generates docs/reference/configuration.md from the option table and the table of unsupported etcd options. */
-import { showDuration } from '../../../src/config/duration.ts';
+import { showDuration } from '../../../src/base/duration.ts';
 import { foreignOption, foreignOptionNames } from '../../../src/config/options/foreign.ts';
 import { ALIASES, environmentName, FORMERLY_ETCD, GROUPS, type OptionName, optionSpec, shownDefault } from '../../../src/config/options/table.ts';
 import { cell, code, generatedFrom, table } from './markdown.ts';

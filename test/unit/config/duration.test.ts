@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseDuration } from '../../../src/base/duration.ts';
-import { showDuration } from '../../../src/config/duration.ts';
+import { parseDuration, showDuration } from '../../../src/base/duration.ts';
 
 test('config: duration: a formatted duration parses back to the same value', () => {
 	for (const milliseconds of [1, 100, 1_500, 60_000, 86_400_000]) {

@@ -283,7 +283,7 @@ test('config: sizes: a rate is in MB/s unless it has a unit', () => {
 });
 
 test('config: sizes: a memory budget below the minimum causes a warning', () => {
-	assert.match(JSON.stringify(load(['--memory-budget=512'])), /512 bytes is below the minimum of 8MiB/);
+	assert.match(JSON.stringify(load(['--memory-budget=512'])), /512 bytes is below the minimum of 8\.0 MiB/);
 	assert.doesNotMatch(JSON.stringify(load(['--memory-budget=512Mi'])), /below the minimum/);
 });
 
@@ -291,7 +291,7 @@ test('config: sizes: an error names the units or the range', () => {
 	for (const text of ['8G', '1.5', 'GiB', '-1GiB', '1constructor', `${'9'.repeat(400)}B`]) {
 		refused(load([`--quota-backend-bytes=${text}`]), 1, /must be a size such as .*units: B, kB/);
 	}
-	refused(load(['--lane-bytes-max=1kB']), 1, /"1kB" must be a size from 1MiB to 4GiB/);
+	refused(load(['--lane-bytes-max=1kB']), 1, /"1kB" must be a size from 1\.0 MiB to 4\.0 GiB/);
 	refused(load(['--snapshot-count=1kB']), 1, /must be an integer/);
 });
 

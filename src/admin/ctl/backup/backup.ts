@@ -4,7 +4,7 @@ import { mkdtemp, rename } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { showAge, showBytes } from '../../../clients/status/format.ts';
+import { showAge, showBytes } from '../../../base/text/quantities.ts';
 import type { BackupState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { withCleanup } from '../../../services/backups/cleanup.ts';
 import { futureWarning, isInFuture } from '../../../services/backups/clock.ts';

@@ -1,8 +1,8 @@
 /** Explains the latency of a put at the leader by the network and the disks, and words what would help. */
 
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
-import { showMs } from '../../../clients/status/format.ts';
-import { meanOf, type Samples, samplesOf } from '../../../clients/status/metric-lines.ts';
+import { meanOf, type Samples, samplesOf } from '../../../base/text/metric-lines.ts';
+import { showMs } from '../../../base/text/quantities.ts';
 import { hasDefaultTimeouts } from '../../doctor/member/compared-options.ts';
 import { FACTS_PATH, readFacts } from '../../doctor/member/facts.ts';
 import { hasFallenBehind } from './load.ts';

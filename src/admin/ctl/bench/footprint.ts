@@ -1,8 +1,8 @@
 /** Limits what `bench` leaves in a cluster: a lease removes its keys, and a budget keeps their history away from the quota. */
 import type Long from 'long';
 import { CODES } from '../../../base/error-codes.ts';
+import { showBytes } from '../../../base/text/quantities.ts';
 import { RpcError } from '../../../clients/library/rpc-error.ts';
-import { showBytes } from '../../../clients/status/format.ts';
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import { EXIT, Failure } from '../command.ts';
 import { LEASE } from '../methods.ts';

@@ -1,9 +1,9 @@
 /** Finds the members of a cluster, and reads their state. Status, MemberList and /metrics may each be forbidden, so none of them is required. */
 
+import { readSamples, type Samples, samplesOf, totalOf } from '../../../base/text/metric-lines.ts';
 import { wait } from '../../../clients/library/backoff.ts';
 import { GRPC, RpcError } from '../../../clients/library/rpc-error.ts';
 import { titleOf } from '../../../clients/status/member-title.ts';
-import { readSamples, type Samples, samplesOf, totalOf } from '../../../clients/status/metric-lines.ts';
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { EXIT, Failure } from '../command.ts';
 import { memberPage } from '../extras/member-routes.ts';

@@ -2,10 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import { accessSync, constants, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { MILLISECONDS_PER_HOUR, MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
+import { MILLISECONDS_PER_HOUR, MILLISECONDS_PER_SECOND, showGoDuration } from '../../../base/duration.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import { type Context, EXIT, Failure, noArguments } from '../command.ts';
-import { showDuration } from '../duration.ts';
 import { numberBetween, wantsJson } from '../extras/arguments.ts';
 import type { FlagValues } from '../flag-values.ts';
 import { PAGE_TITLE, parseResult, type Result } from './result.ts';
@@ -55,8 +54,8 @@ export function readOptions(context: Context): Options {
 function durationBetween(flags: FlagValues, name: string, [min, max]: readonly [number, number]): number {
 	const value = flags.milliseconds(name);
 	if (value < min || value > max) {
-		const shown = `${value < 0 ? '-' : ''}${showDuration(Math.abs(value))}`;
-		throw new Failure(EXIT.badArguments, `--${name}=${shown}: must be from ${showDuration(min)} to ${showDuration(max)}`);
+		const shown = `${value < 0 ? '-' : ''}${showGoDuration(Math.abs(value))}`;
+		throw new Failure(EXIT.badArguments, `--${name}=${shown}: must be from ${showGoDuration(min)} to ${showGoDuration(max)}`);
 	}
 	return value;
 }

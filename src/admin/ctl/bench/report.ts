@@ -1,5 +1,5 @@
 /** Formats a result as tables and sentences, for the terminal and for the page. */
-import { showMs } from '../../../clients/status/format.ts';
+import { showMs } from '../../../base/text/quantities.ts';
 import { titleIn } from '../../../clients/status/member-title.ts';
 import { escapeControls } from '../display-bytes.ts';
 import { tableOf } from '../extras/columns.ts';

@@ -1,11 +1,10 @@
 /** The steps of one run of `bench`, from the creation of its lease to the revocation. */
-import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
+import { MILLISECONDS_PER_SECOND, showGoDuration } from '../../../base/duration.ts';
 import { CODES } from '../../../base/error-codes.ts';
 import { anySignal } from '../../../clients/library/any-signal.ts';
 import { RpcError } from '../../../clients/library/rpc-error.ts';
 import { listOf } from '../../../clients/status/member-title.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
-import { showDuration } from '../duration.ts';
 import { ProgressBar } from '../progress-bar.ts';
 import { textOfError } from '../session.ts';
 import { grantLease, historyBytes, isLeaseGone, quotaObstacle, revokeLease, TTL_SECONDS } from './footprint.ts';
@@ -117,7 +116,7 @@ export class Run {
 
 	/** Returns null if another step follows. */
 	#verdictOf(step: Step, { limitMilliseconds, obstacle }: { readonly limitMilliseconds: number; readonly obstacle: string | null }): string | null {
-		const limit = `the p99 limit of ${showDuration(limitMilliseconds)}`;
+		const limit = `the p99 limit of ${showGoDuration(limitMilliseconds)}`;
 		if (missesLimit(step, limitMilliseconds)) {
 			const passed = this.steps.at(-2);
 			const verdict =
@@ -132,7 +131,7 @@ export class Run {
 	}
 
 	async #load(pace: Pace, activity: string): Promise<Step> {
-		this.#ports.warn(`${activity} for ${showDuration(pace.milliseconds)} at ${pace.rate} requests/s of each kind at each member`);
+		this.#ports.warn(`${activity} for ${showGoDuration(pace.milliseconds)} at ${pace.rate} requests/s of each kind at each member`);
 		const progress = new ProgressBar((milliseconds) => `${Math.round(milliseconds / MILLISECONDS_PER_SECOND)} s`);
 		progress.total = pace.milliseconds;
 		const fail = (reason: string): void => this.#failure.abort(reason);

@@ -1,5 +1,5 @@
 /** Builds the report that `explain` prints for one slow request: the latency of each stage, and advice on what to check. */
-import { showMs, showBytes as showSize } from '../../../clients/status/format.ts';
+import { showMs, showBytes as showSize } from '../../../base/text/quantities.ts';
 import { bar } from '../bars.ts';
 import { escapeControls } from '../display-bytes.ts';
 import type { Terminal } from '../terminal.ts';

@@ -2,7 +2,7 @@
  * The `du` command: shows the space used by the keys and values under each prefix. For a small range, it scans the keys, which lets it list the
  * largest ones. For a large range, it uses the member's per-prefix usage counters if they are available.
  */
-import { showRate, showBytes as showSize } from '../../../clients/status/format.ts';
+import { showRate, showBytes as showSize } from '../../../base/text/quantities.ts';
 import { bar, countFormatter } from '../bars.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { showBytes, toJsonBytes } from '../display-bytes.ts';

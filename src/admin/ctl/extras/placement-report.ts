@@ -1,7 +1,7 @@
 /** The part of `quorate check latency` that describes a running cluster: the RTT matrix, the predicted write latencies and the recommended leader. */
 import { reasonOf } from '../../../base/reason.ts';
+import { showRoughly } from '../../../base/text/quantities.ts';
 import { type Advice, adviceOf } from '../../../clients/status/advice.ts';
-import { showRoughly } from '../../../clients/status/format.ts';
 import {
 	columnNames,
 	inputsOf,

@@ -1,5 +1,5 @@
 /** Renders the output of `top` as lines of text. On a terminal, the output is limited to the height of the screen. */
-import { showMs, showRate, showBytes as showSize } from '../../../clients/status/format.ts';
+import { showMs, showRate, showBytes as showSize } from '../../../base/text/quantities.ts';
 import { sparkline } from '../bars.ts';
 import { escapeControls } from '../display-bytes.ts';
 import type { Color } from '../terminal.ts';

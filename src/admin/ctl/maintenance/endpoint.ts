@@ -1,18 +1,18 @@
 /** The commands that contact each member individually: `endpoint health`, `endpoint status`, `endpoint hashkv` and `defrag`. */
 
 import { existsSync } from 'node:fs';
+import { showGoDuration } from '../../../base/duration.ts';
+import { sizeText } from '../../../base/text/quantities.ts';
 import { GRPC, RpcError } from '../../../clients/library/rpc-error.ts';
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint, longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
-import { showDuration } from '../duration.ts';
 import type { Fields } from '../fields.ts';
 import { memberText } from '../ids.ts';
 import { goString, toJson } from '../json.ts';
 import { CLUSTER, KV, MAINTENANCE } from '../methods.ts';
 import { type RpcResponse, type Session, textOfError } from '../session.ts';
 import { showList } from '../show.ts';
-import { sizeText } from '../sizes.ts';
 import { tableOf } from '../table.ts';
 
 interface Health {
@@ -83,7 +83,7 @@ async function checkHealth(member: Session, endpoint: string): Promise<Health> {
 				throw error;
 			}
 		});
-		const took = showDuration(performance.now() - startedAt);
+		const took = showGoDuration(performance.now() - startedAt);
 		const alarms = await member.call(MAINTENANCE.alarm, {}).then(
 			({ message }) => (message.alarms ?? []).map(({ alarm }) => `${ALARMS[alarm ?? 0] ?? 'UNKNOWN'} `),
 			() => null,
@@ -91,7 +91,7 @@ async function checkHealth(member: Session, endpoint: string): Promise<Health> {
 		const error = alarms === null ? 'Unable to fetch the alarm list' : alarms.length === 0 ? '' : `Active Alarm(s): ${alarms.join('')}`;
 		return { endpoint, health: error === '', took, error };
 	} catch (error) {
-		return { endpoint, health: false, took: showDuration(performance.now() - startedAt), error: textOfError(error) };
+		return { endpoint, health: false, took: showGoDuration(performance.now() - startedAt), error: textOfError(error) };
 	}
 }
 
@@ -218,7 +218,7 @@ export async function defrag(context: Context): Promise<void> {
 	let failures = 0;
 	for (const endpoint of await endpointsOf(context)) {
 		const startedAt = performance.now();
-		const took = (): string => showDuration(performance.now() - startedAt);
+		const took = (): string => showGoDuration(performance.now() - startedAt);
 		try {
 			await session.withMember(endpoint, (member) => member.call(MAINTENANCE.defragment, {}));
 			out.line(`Finished defragmenting etcd member[${endpoint}]. took ${took()}`);

@@ -7,6 +7,7 @@ import { type FileHandle, open, rename } from 'node:fs/promises';
 import { crc32c } from '../../../base/crc32c.ts';
 import { FatalError } from '../../../base/exit-codes.ts';
 import { orNull } from '../../../base/reason.ts';
+import { sizeText } from '../../../base/text/quantities.ts';
 import { mvccpb } from '../../../protocol/etcdpb/generated/messages.js';
 import { withCleanup } from '../../../services/backups/cleanup.ts';
 import { decodeRevision } from '../../../storage/etcd/bbolt/etcd-schema.ts';
@@ -18,7 +19,6 @@ import { MAINTENANCE } from '../methods.ts';
 import { ProgressBar } from '../progress-bar.ts';
 import { type Session, textOfError } from '../session.ts';
 import { showList } from '../show.ts';
-import { sizeText } from '../sizes.ts';
 import { tableOf } from '../table.ts';
 import { RESTORE_FLAGS } from './flags.ts';
 

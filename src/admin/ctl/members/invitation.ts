@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
+import { MILLISECONDS_PER_SECOND, showGoDuration } from '../../../base/duration.ts';
 import { INVITATIONS, type Invitation } from '../../../base/invitations.ts';
 import { areSameUrls } from '../../../base/ip-address.ts';
 import { reasonOf } from '../../../base/reason.ts';
@@ -16,7 +16,6 @@ import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/mess
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import type { AuthorityFacts } from '../../doctor/member/authority.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
-import { showDuration } from '../duration.ts';
 import { memberText } from '../ids.ts';
 import { KV, LEASE } from '../methods.ts';
 import { type JoinBundle, MEMBER_NAME, makeToken, proofOf, seal, withAuthorityMac, writeToken } from './join-token.ts';
@@ -60,7 +59,7 @@ export async function checkInvitation({ flags }: Context, name: string, peerUrls
 	}
 	const ttl = flags.milliseconds('join-ttl');
 	if (ttl < TTL_MILLISECONDS_MIN || ttl > TTL_MILLISECONDS_MAX) {
-		throw new Failure(EXIT.badArguments, `--join-ttl=${showDuration(ttl)}: must be from 10s to 168h`);
+		throw new Failure(EXIT.badArguments, `--join-ttl=${showGoDuration(ttl)}: must be from 10s to 168h`);
 	}
 	const directory = flags.text('pki');
 	if (directory !== '' && !existsSync(join(directory, 'ca.crt'))) {

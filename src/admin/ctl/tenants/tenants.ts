@@ -1,8 +1,8 @@
 /** The `tenant` commands. Each member counts its own watches, requests and rejections, so `status` sums these counters over all voters. */
 
 import { parseByteSize, SIZE_RULE } from '../../../base/arguments/sizes.ts';
+import { showBytes as showSize } from '../../../base/text/quantities.ts';
 import { isFromLearner } from '../../../clients/library/rpc-error.ts';
-import { showBytes as showSize } from '../../../clients/status/format.ts';
 import type { quoratepb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint, longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import { type Context, EXIT, Failure, noArguments, onlyArgument } from '../command.ts';

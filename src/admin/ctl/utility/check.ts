@@ -3,6 +3,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { reasonOf } from '../../../base/reason.ts';
+import { readMetric } from '../../../base/text/metric-lines.ts';
 import { readPage, sendRequest } from '../../../net/http1/client.ts';
 import { countFormatter } from '../bars.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
@@ -33,7 +34,6 @@ const DEVIATION_SECONDS_MAX = 0.1;
 
 const METRICS_MILLISECONDS = 60_000;
 const METRICS_BYTES_MAX = 16 * 2 ** 20;
-const RESIDENT_BYTES = /^process_resident_memory_bytes ([\d.e+]+)$/m;
 
 export async function perf(context: Context): Promise<void> {
 	const { flags, out } = context;
@@ -133,11 +133,11 @@ async function residentBytes({ session }: Context, when: 'before' | 'after'): Pr
 	try {
 		const response = await sendRequest(url, { tls: tls ?? {}, timeoutMs: METRICS_MILLISECONDS });
 		const { status, text } = await readPage(response, { bytesMax: METRICS_BYTES_MAX });
-		const [, bytes] = RESIDENT_BYTES.exec(text) ?? [];
-		if (status !== 200 || bytes === undefined) {
+		const bytes = readMetric(text, 'process_resident_memory_bytes');
+		if (status !== 200 || bytes === null) {
 			throw new Error(status === 200 ? 'the metric is missing' : `status ${status}`);
 		}
-		return Number(bytes);
+		return bytes;
 	} catch (error) {
 		throw new Failure(EXIT.error, `Could not read process_resident_memory_bytes ${when} the put operations: ${url}: ${reasonOf(error)}`);
 	}

@@ -1,10 +1,10 @@
 /** The cluster-wide rules that only `doctor` has: differences between the members' facts, their addresses, and their disks since startup. Per-member rules are in member/rules.ts. */
 
 import { ELECTION_MARGIN, FSYNCS_PER_ELECTION } from '../../../base/election-factors.ts';
-import { showMs } from '../../../clients/status/format.ts';
+import { quantileMs, type Scrape, totalOf } from '../../../base/text/metric-lines.ts';
+import { showMs } from '../../../base/text/quantities.ts';
 import { describeGroups, groupsOf } from '../../../clients/status/groups.ts';
 import { titleOf } from '../../../clients/status/member-title.ts';
-import { quantileMs, type Scrape, totalOf } from '../../../clients/status/metric-lines.ts';
 import { RAFT_OPTIONS } from '../../../config/options/raft.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { type Checked, checked, combined, type Finding, listOf, notChecked, PASSED, type Unchecked } from '../finding.ts';

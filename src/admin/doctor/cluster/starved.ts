@@ -2,7 +2,7 @@
  * Finds the members that have too little CPU to send their status report, on which the alert about CPU depends. Their peer connections time out too,
  * which looks like a fault of the network. Their facts still arrive, because one thread collects those.
  */
-import { showMs } from '../../../clients/status/format.ts';
+import { showMs } from '../../../base/text/quantities.ts';
 import { titleOf } from '../../../clients/status/member-title.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { STARVED_MILLISECONDS } from '../../../server/dashboard/slow-causes.ts';

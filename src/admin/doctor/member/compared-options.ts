@@ -2,8 +2,9 @@
  * The options that should match on all members, and the effect of a mismatch. The strings that `value` returns must not change, because they are
  * compared between members that run different releases.
  */
+
+import { showDuration } from '../../../base/duration.ts';
 import type { Config } from '../../../config/config.ts';
-import { showDuration } from '../../../config/duration.ts';
 import { RAFT_OPTIONS } from '../../../config/options/raft.ts';
 import { ANY } from '../../../config/settings/access.ts';
 import { isSecured } from '../../../config/settings/tls.ts';

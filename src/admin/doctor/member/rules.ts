@@ -1,7 +1,7 @@
 /** The `doctor` rules for a single member. They evaluate the facts that the member reports (facts.ts). */
 
 import { MILLISECONDS_PER_DAY } from '../../../base/duration.ts';
-import { showBytes } from '../../../clients/status/format.ts';
+import { showBytes } from '../../../base/text/quantities.ts';
 import { describeExpiry } from '../../../server/dashboard/certificate-alerts.ts';
 import { type Checked, type Finding, listOf, notChecked, PASSED } from '../finding.ts';
 import type { CertificateFacts, DiskFacts, MachineFacts, MemberFacts, SecurityFacts } from './facts.ts';

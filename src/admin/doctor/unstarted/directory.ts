@@ -5,7 +5,7 @@ import { hostname, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { quantile } from '../../../base/quantile.ts';
 import { orNull, reasonOf } from '../../../base/reason.ts';
-import { showMs } from '../../../clients/status/format.ts';
+import { showMs } from '../../../base/text/quantities.ts';
 import { type DirectoryInspection, inspectDirectory } from '../../../storage/data-dir/data-directory.ts';
 import { findLockHolder } from '../../../storage/data-dir/lock.ts';
 import { IDENTITY_FILE } from '../../../storage/data-dir/member-identity.ts';

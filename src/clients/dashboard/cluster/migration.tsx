@@ -1,6 +1,7 @@
 /** The panel that shows a migration from etcd until it is done. */
+
+import { showAge } from '../../../base/text/quantities.ts';
 import type { ClusterState, MigrationState } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showAge } from '../../status/format.ts';
 
 export function MigrationPanel({ state: { members } }: { readonly state: ClusterState }) {
 	// Only the leader measures the lag. Without a leader, the member that serves the page reports the rest.

@@ -1,12 +1,13 @@
 /** The Cluster view: each member's role, lag, store size and disk space, then URLs, alarms, the corruption check, backups and certificates. */
 import type { ComponentChildren } from 'preact';
+import { type Scrape, samplesOf, totalOf } from '../../../base/text/metric-lines.ts';
+import { showAge, showBytes, showRate } from '../../../base/text/quantities.ts';
 import type { ClusterState, DiskReport, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { entriesBehind } from '../../status/follower-stats.ts';
-import { showAge, showBytes, showRate, showTime } from '../../status/format.ts';
 import { titleIn, titleOf } from '../../status/member-title.ts';
-import { type Scrape, samplesOf, totalOf } from '../../status/metric-lines.ts';
 import { leaderOf } from '../../status/stream-state.ts';
 import type { Live } from '../data/live.ts';
+import { showTime } from '../parts/local-time.ts';
 import { levelsOf, ratesOf, Sparkline } from '../parts/sparkline.tsx';
 import { Table } from '../parts/table.tsx';
 

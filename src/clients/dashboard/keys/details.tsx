@@ -1,7 +1,7 @@
 /** The panel for one v3 key: its value, its versions with diffs, and an editor if writes are enabled. */
 import { useEffect, useState } from 'preact/hooks';
+import { showBytes } from '../../../base/text/quantities.ts';
 import type { KeyHistory, KeyRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showBytes } from '../../status/format.ts';
 import { diffLines } from '../../status/line-diff.ts';
 import { fetchJson } from '../data/fetch-json.ts';
 import { FORMATS, type Format, isText, readText, showText, showValue, textToBase64 } from './bytes.ts';

@@ -1,7 +1,7 @@
 /** The Keys view: a tree browser for the v3 and v2 keyspaces. The current prefix and the selected key are kept in the URL. */
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { showBytes } from '../../../base/text/quantities.ts';
 import type { KeyListing, KeyRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showBytes } from '../../status/format.ts';
 import { fetchJson } from '../data/fetch-json.ts';
 import type { Live } from '../data/live.ts';
 import { addressOf, percentDecode, percentEncode, type RouteParams } from '../data/route.ts';

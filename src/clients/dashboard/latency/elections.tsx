@@ -1,7 +1,9 @@
 /** The table of leader elections that the members have observed since they started. */
+
+import { showAge } from '../../../base/text/quantities.ts';
 import type { ElectionState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showAge, showTime } from '../../status/format.ts';
 import { titleIn } from '../../status/member-title.ts';
+import { showTime } from '../parts/local-time.ts';
 import { Table } from '../parts/table.tsx';
 
 const SHOWN_MAX = 20;

@@ -1,8 +1,9 @@
 /** The table of followers as the leader sees them: RTTs over the last minute and hour, replication latency, lag and connection losses. */
+
+import { showMs } from '../../../base/text/quantities.ts';
 import type { LinkState, MemberRow, MemberState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { type AckLatency, ackLatencies } from '../../status/acknowledgements.ts';
 import { currentRtt, entriesBehind } from '../../status/follower-stats.ts';
-import { showMs } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
 import type { Live } from '../data/live.ts';
 import { Table } from '../parts/table.tsx';

@@ -1,7 +1,8 @@
 /** The leader placement section: the recommended leader, the predicted write latency with each member as leader, and the RTT matrix. */
+
+import { showRoughly } from '../../../base/text/quantities.ts';
 import type { ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { adviceOf } from '../../status/advice.ts';
-import { showRoughly } from '../../status/format.ts';
 import {
 	columnNames,
 	inputsOf,

@@ -1,8 +1,9 @@
 /** The latency breakdown of linearizable reads, with one bar for each member that has served some. */
+
+import { meanOf } from '../../../base/text/metric-lines.ts';
+import { showRoughly } from '../../../base/text/quantities.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showRoughly } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
-import { meanOf } from '../../status/metric-lines.ts';
 import type { Live } from '../data/live.ts';
 import { describeDominant, type Stage, sumOf } from '../parts/stage.ts';
 import { StageBar } from '../parts/stage-bar.tsx';

@@ -2,8 +2,9 @@
  * Computes each follower's replication latency, and which followers form the fastest quorum. The latency is the time until the follower confirms that
  * it has fsynced a write. If nothing was written in the last few seconds, the RTT is used instead.
  */
+
+import { meanOf, type Scrape, samplesOf } from '../../../base/text/metric-lines.ts';
 import type { ClusterState, LinkState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { meanOf, type Scrape, samplesOf } from '../../status/metric-lines.ts';
 import { leaderOf } from '../../status/stream-state.ts';
 import type { Stage } from '../parts/stage.ts';
 

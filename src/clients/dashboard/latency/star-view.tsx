@@ -2,8 +2,9 @@
  * The star diagram of the cluster. The leader is in the center, and each follower's distance from it shows the follower's RTT. A ring marks the
  * election timeout. For accessibility, shapes and labels repeat what the colors show.
  */
+
+import { showRate, showRoughly } from '../../../base/text/quantities.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showRate, showRoughly } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
 import { leaderOf } from '../../status/stream-state.ts';
 import { useWidth } from '../parts/width.ts';

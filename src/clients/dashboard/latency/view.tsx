@@ -1,6 +1,7 @@
 /** The Leader latency view: the write latency with its cause and its history, and one RTT for each follower. The rest is in collapsible sections. */
+
+import { showRoughly } from '../../../base/text/quantities.ts';
 import type { Alert, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showRoughly } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
 import { SPANS } from '../../status/rtt-history.ts';
 import { leaderOf } from '../../status/stream-state.ts';

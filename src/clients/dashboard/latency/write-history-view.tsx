@@ -1,11 +1,13 @@
 /** The chart of each member's write latency over the last hour or day, with the failed writes, and with markers for elections and restarts. */
+
+import { showRoughly } from '../../../base/text/quantities.ts';
 import type { ClusterState, ClusterWriteHistory, WriteSpan } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showRoughly, showTime } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
 import { SPANS, type SpanName } from '../../status/rtt-history.ts';
 import { addressOf } from '../data/route.ts';
 import { Chart } from '../parts/chart.tsx';
 import { Choice } from '../parts/choice.tsx';
+import { showTime } from '../parts/local-time.ts';
 import { marksOf } from './marks.ts';
 
 interface WriteHistoryProps {

@@ -1,7 +1,8 @@
 /** Determines how long a write takes, and describes what it waits for. */
+
+import { meanOf, type Scrape } from '../../../base/text/metric-lines.ts';
 import type { ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { titleOf } from '../../status/member-title.ts';
-import { meanOf, type Scrape } from '../../status/metric-lines.ts';
 import { placementOf } from '../../status/placement.ts';
 import { leaderOf } from '../../status/stream-state.ts';
 import { longestOf, type Stage } from '../parts/stage.ts';

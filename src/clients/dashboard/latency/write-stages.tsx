@@ -1,6 +1,7 @@
 /** The write latency breakdown, with one bar per member. The leader's bar ends at the response, and a follower's bar ends at its fsync. */
+
+import { showRoughly } from '../../../base/text/quantities.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showRoughly } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
 import type { Live } from '../data/live.ts';
 import { describeDominant, sumOf } from '../parts/stage.ts';

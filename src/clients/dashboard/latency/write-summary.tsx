@@ -1,5 +1,5 @@
 /** The write latency as one figure, with its cause and its stages. */
-import { showRoughly } from '../../status/format.ts';
+import { showRoughly } from '../../../base/text/quantities.ts';
 import { type Stage, sumOf } from '../parts/stage.ts';
 import { StageBar } from '../parts/stage-bar.tsx';
 import type { Replication } from './replication.ts';

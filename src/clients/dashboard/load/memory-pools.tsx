@@ -1,9 +1,9 @@
 /** The use of each member's memory budget, and the streams that wait for it or were evicted. */
 import type { ComponentChildren } from 'preact';
+import { type Samples, type Scrape, samplesOf, totalOf } from '../../../base/text/metric-lines.ts';
+import { showBytes } from '../../../base/text/quantities.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showBytes } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
-import { type Samples, type Scrape, samplesOf, totalOf } from '../../status/metric-lines.ts';
 import type { Live } from '../data/live.ts';
 import { levelsOf, Sparkline } from '../parts/sparkline.tsx';
 import { Table } from '../parts/table.tsx';

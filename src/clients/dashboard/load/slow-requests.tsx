@@ -1,9 +1,11 @@
 /** The Load view's table of slow requests, each with a latency breakdown. It covers all members, over the last minute or hour. */
+
+import { showMs } from '../../../base/text/quantities.ts';
 import type { MemberRow, SlowCall } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showMs, showTime } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
 import { addressOf } from '../data/route.ts';
 import { Choice } from '../parts/choice.tsx';
+import { showTime } from '../parts/local-time.ts';
 import type { Stage } from '../parts/stage.ts';
 import { StageBar } from '../parts/stage-bar.tsx';
 import { Table } from '../parts/table.tsx';

@@ -1,9 +1,9 @@
 /** The Load view: each member's resource usage, busiest clients and prefixes, and request rates and latencies by method. */
 import type { ComponentChildren } from 'preact';
+import { increases, type MetricSample, quantileMs, type Scrape, totalOf } from '../../../base/text/metric-lines.ts';
+import { showBytes, showMs, showRate } from '../../../base/text/quantities.ts';
 import type { ClusterState, MemberRow, MemberState } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showBytes, showMs, showRate } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
-import { increases, type MetricSample, quantileMs, type Scrape, totalOf } from '../../status/metric-lines.ts';
 import type { Live } from '../data/live.ts';
 import type { RouteParams } from '../data/route.ts';
 import { levelsOf, ratesOf, Sparkline } from '../parts/sparkline.tsx';

@@ -2,7 +2,8 @@
 
 import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
-import { showRoughly, showTime } from '../../status/format.ts';
+import { showRoughly } from '../../../base/text/quantities.ts';
+import { showTime } from './local-time.ts';
 import { type Mark, placeLabels } from './mark-labels.ts';
 
 export interface ChartLine {

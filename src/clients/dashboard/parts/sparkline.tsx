@@ -1,5 +1,5 @@
 /** A sparkline of a value over the last minute. Its axis starts at zero, so that small changes look small. */
-import { increases, type Scrape, totalOf } from '../../status/metric-lines.ts';
+import { increases, type Scrape, totalOf } from '../../../base/text/metric-lines.ts';
 
 const WIDTH = 64;
 const HEIGHT = 18;

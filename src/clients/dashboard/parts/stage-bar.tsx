@@ -1,5 +1,5 @@
 /** A stacked bar with one segment per latency stage. For accessibility, segments differ in pattern and label as well as in color. */
-import { showRoughly } from '../../status/format.ts';
+import { showRoughly } from '../../../base/text/quantities.ts';
 import type { Stage } from './stage.ts';
 
 const SHOWN_SHARE = 0.005;

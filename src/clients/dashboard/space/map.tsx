@@ -1,7 +1,7 @@
 /** A treemap of folders (key prefixes). Area shows size, and color shows write rate. A click opens a folder, and Backspace opens the parent. */
 import { useEffect, useRef } from 'preact/hooks';
+import { showBytes, showRate } from '../../../base/text/quantities.ts';
 import type { SpaceFolder } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showBytes, showRate } from '../../status/format.ts';
 import { addressOf, percentEncode } from '../data/route.ts';
 import { fromBase64, showText, toBase64 } from '../keys/bytes.ts';
 import { useWidth } from '../parts/width.ts';

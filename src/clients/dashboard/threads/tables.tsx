@@ -1,8 +1,9 @@
 /** The tables of the Threads view: the utilization, messages and event loop iterations of each member's actors (components) and threads. */
+
+import { increases, quantileMs, type Scrape, samplesOf } from '../../../base/text/metric-lines.ts';
+import { showMs, showRate } from '../../../base/text/quantities.ts';
 import type { ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showMs, showRate } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
-import { increases, quantileMs, type Scrape, samplesOf } from '../../status/metric-lines.ts';
 import type { Live } from '../data/live.ts';
 import { ratesOf, Sparkline } from '../parts/sparkline.tsx';
 import { Table } from '../parts/table.tsx';

@@ -1,9 +1,9 @@
 /** The Threads view: a diagram of one member's actors with its bottleneck, and a table for each member. */
 import { useState } from 'preact/hooks';
+import { increases, type Scrape } from '../../../base/text/metric-lines.ts';
+import { showAge } from '../../../base/text/quantities.ts';
 import type { Bottleneck, ClusterState, LoadState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showAge } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
-import { increases, type Scrape } from '../../status/metric-lines.ts';
 import { leaderOf } from '../../status/stream-state.ts';
 import { roleOf } from '../../status/thread-load.ts';
 import type { Live } from '../data/live.ts';

@@ -1,6 +1,7 @@
 /** The reasons to refuse a takeover that can be known while etcd still runs. The others concern one member's WAL and files. */
 
 import { FatalError } from '../../../base/exit-codes.ts';
+import { compareVersions } from '../../../base/text/version-order.ts';
 import { readProtoFields } from '../../../protocol/etcdpb/proto-reader.ts';
 import { ALARM, type AlarmKind, isAlarmKind } from '../../../state/alarms/table.ts';
 import { ETCD_META } from '../bbolt/etcd-schema.ts';
@@ -11,7 +12,7 @@ import { findSlotCollision } from '../wal/slots.ts';
 import { readMembership } from './membership.ts';
 
 /** The highest supported storage version. A later one may use a different layout. */
-const STORAGE_VERSION_MAX = [3, 7] as const;
+const STORAGE_VERSION_MAX = '3.7';
 
 /** Runs all checks of this file on a snapshot, and returns their messages. A snapshot does not show whether v2 auth is enabled. */
 export function takeoverRefusals(reader: BboltFileReader, isV2AuthEnabled: boolean): readonly string[] {
@@ -36,10 +37,8 @@ export function takeoverRefusals(reader: BboltFileReader, isV2AuthEnabled: boole
 /** Returns an empty string if the database has no storage version. Throws if the version is too high. */
 export function readStorageVersion(reader: BboltFileReader, file: string): string {
 	const version = Buffer.from(find(reader, 'meta', ETCD_META.storageVersion)?.value ?? []).toString();
-	const [major = 0, minor = 0] = version.split('.').map(Number);
-	const [majorMax, minorMax] = STORAGE_VERSION_MAX;
-	if (major > majorMax || (major === majorMax && minor > minorMax)) {
-		throw new FatalError('data_dir_unusable', `${file}: unsupported storage version ${version}, the highest supported is ${majorMax}.${minorMax}`);
+	if (compareVersions(version.split('.', 2).join('.'), STORAGE_VERSION_MAX) > 0) {
+		throw new FatalError('data_dir_unusable', `${file}: unsupported storage version ${version}, the highest supported is ${STORAGE_VERSION_MAX}`);
 	}
 	return version;
 }

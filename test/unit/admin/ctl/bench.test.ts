@@ -14,8 +14,8 @@ import { Series } from '../../../../src/admin/ctl/bench/series.ts';
 import { ROOT } from '../../../../src/admin/ctl/commands.ts';
 import { runCtl } from '../../../../src/admin/ctl/main.ts';
 import { findSubcommand } from '../../../../src/admin/ctl/parse.ts';
+import { readSamples } from '../../../../src/base/text/metric-lines.ts';
 import { GRPC, RpcError } from '../../../../src/clients/library/rpc-error.ts';
-import { readSamples } from '../../../../src/clients/status/metric-lines.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
 
 const MIB = 2 ** 20;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { readSamples, type Scrape } from '../../../../src/base/text/metric-lines.ts';
 import { replicationOf } from '../../../../src/clients/dashboard/latency/replication.ts';
 import { describeCause, writeLatencyOf, writeStagesOf } from '../../../../src/clients/dashboard/latency/write-latency.ts';
-import { readSamples, type Scrape } from '../../../../src/clients/status/metric-lines.ts';
 import type { ClusterState, LinkState, MemberRow, SlowCause } from '../../../../src/protocol/interfaces/dashboard-state.ts';
 
 const HOUR = { count: 9, p50: 1, p99: 1, maximum: 1, late: 0, lost: 0 };

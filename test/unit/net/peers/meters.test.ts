@@ -1,9 +1,9 @@
 /** The counters behind /v2/stats and the RTT statistics, with fake timestamps. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { showGoDuration } from '../../../../src/base/duration.ts';
 import { AppendMeter, LatencyMeter } from '../../../../src/net/peers/meters.ts';
 import { HourRtts, RecentRtts } from '../../../../src/net/peers/rtt-stats.ts';
-import { showGoDuration } from '../../../../src/server/v2/stats.ts';
 
 test('peer meters: appends: the rate covers the last 200 appends, and drops to 0 a second after the newest', () => {
 	const meter = new AppendMeter();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readSamples } from '../../../../src/clients/status/metric-lines.ts';
+import { readSamples } from '../../../../src/base/text/metric-lines.ts';
 import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../../src/clients/status/stream-state.ts';
 import type { ClusterEvent, ClusterState, MemberState, SlowCall } from '../../../../src/protocol/interfaces/dashboard-state.ts';
 import { StateEvents, type LastSent as Told } from '../../../../src/server/dashboard/state-events.ts';

@@ -1,6 +1,7 @@
-/** Formats numbers, sizes and times for display. */
+/** Formats sizes, rates and durations for display. */
 
-const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
+const BINARY_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
+const DECIMAL_UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB'] as const;
 const KIBI = 1_024;
 
 export function showMs(milliseconds: number): string {
@@ -18,11 +19,23 @@ export function showRoughly(milliseconds: number): string {
 export function showBytes(bytes: number): string {
 	let value = bytes;
 	let unit = 0;
-	while (value >= KIBI && unit < UNITS.length - 1) {
+	while (value >= KIBI && unit < BINARY_UNITS.length - 1) {
 		value /= KIBI;
 		unit += 1;
 	}
-	return `${unit === 0 ? value : value.toFixed(1)} ${UNITS[unit]}`;
+	return `${unit === 0 ? value : value.toFixed(1)} ${BINARY_UNITS[unit]}`;
+}
+
+/** Formats in decimal units, as etcdctl and etcdutl do: 25 kB, 2.1 GB. */
+export function sizeText(bytes: number): string {
+	if (bytes < 10) {
+		return `${bytes} B`;
+	}
+	const power = Math.min(Math.floor(Math.log(bytes) / Math.log(1000)), DECIMAL_UNITS.length - 1);
+	const value = Math.floor((bytes / 1000 ** power) * 10 + 0.5) / 10;
+	// Go rounds half to even: 20,480 bytes are 20 kB.
+	const whole = value % 2 === 0.5 ? Math.floor(value) : Math.round(value);
+	return `${value < 10 ? value.toFixed(1) : whole} ${DECIMAL_UNITS[power]}`;
 }
 
 export function showAge(milliseconds: number): string {
@@ -32,13 +45,6 @@ export function showAge(milliseconds: number): string {
 	}
 	const minutes = Math.round(seconds / 60);
 	return minutes < 90 ? `${minutes} min` : minutes < 48 * 60 ? `${Math.round(minutes / 60)} h` : `${Math.round(minutes / 1_440)} d`;
-}
-
-/** Formats in local time, and includes the date if it is not today. */
-export function showTime(unixMs: number, now = Date.now()): string {
-	const at = new Date(unixMs);
-	const isToday = at.toDateString() === new Date(now).toDateString();
-	return isToday ? at.toLocaleTimeString() : at.toLocaleString();
 }
 
 export function showRate(perSecond: number): string {

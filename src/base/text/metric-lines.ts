@@ -1,4 +1,5 @@
 /** Parses Prometheus metric lines, and computes increases, means and quantiles between two scrapes. */
+import { MILLISECONDS_PER_SECOND } from '../duration.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -17,7 +18,6 @@ export interface Scrape {
 	readonly samples: Samples;
 }
 
-const MILLISECONDS_PER_SECOND = 1_000;
 const KEY = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})?$/;
 const LABEL = /(\w+)="((?:\\.|[^"\\])*)"/g;
 
@@ -36,6 +36,12 @@ export function readSamples(lines: readonly string[], before: Samples = new Map(
 		}
 	}
 	return samples;
+}
+
+/** Returns the value of a metric without labels, or null if the page lacks it. */
+export function readMetric(page: string, name: string): number | null {
+	const line = page.split('\n').find((each) => each.startsWith(`${name} `));
+	return line === undefined ? null : totalOf(readSamples([line]), name);
 }
 
 function partsOf(key: string): Omit<MetricSample, 'value'> | null {
