@@ -3,13 +3,16 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
+import { noticesOf } from '../notices.mjs';
 
 const here = new URL('./', import.meta.url);
+const root = fileURLToPath(new URL('../../../', import.meta.url));
 const target = new URL('../../../dist/src/dashboard/', import.meta.url);
 
 rmSync(target, { recursive: true, force: true });
 mkdirSync(target, { recursive: true });
-await build({
+const { metafile } = await build({
+	absWorkingDir: root,
 	entryPoints: ['main.tsx', 'app.css'].map((name) => ({ in: fileURLToPath(new URL(name, here)), out: 'app' })),
 	outdir: fileURLToPath(target),
 	bundle: true,
@@ -19,7 +22,9 @@ await build({
 	jsx: 'automatic',
 	jsxImportSource: 'preact',
 	legalComments: 'inline',
+	metafile: true,
 });
+writeFileSync(new URL('NOTICES.txt', target), noticesOf(root, Object.keys(metafile.inputs)));
 for (const name of ['page.html', 'icon.svg']) {
 	writeFileSync(new URL(name, target), readFileSync(new URL(name, here)));
 }
