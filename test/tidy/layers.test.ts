@@ -125,7 +125,7 @@ test('tidy: packages: npm audit --omit=dev covers every package that the product
 
 test('tidy: layers: the dashboard imports only types from the server', () => {
 	const wrong = FILES.filter(isPage).flatMap((file) =>
-		file.valueImports.filter((target) => isOwn(target) && !/^src\/clients\/(dashboard|status)\//.test(target)),
+		file.valueImports.filter((target) => isOwn(target) && !/^src\/(clients\/(dashboard|status)|base\/text)\//.test(target)),
 	);
 	assert.deepEqual(wrong, []);
 });

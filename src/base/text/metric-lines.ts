@@ -38,9 +38,9 @@ export function readSamples(lines: readonly string[], before: Samples = new Map(
 	return samples;
 }
 
-/** Returns the value of a metric without labels, or null if the page lacks it. */
-export function readMetric(page: string, name: string): number | null {
-	const line = page.split('\n').find((each) => each.startsWith(`${name} `));
+/** Returns the value of a metric without labels, or null if no line has it. */
+export function readMetric(lines: readonly string[], name: string): number | null {
+	const line = lines.find((each) => each.startsWith(`${name} `));
 	return line === undefined ? null : totalOf(readSamples([line]), name);
 }
 

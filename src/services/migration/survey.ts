@@ -91,7 +91,8 @@ async function surveyMetrics(
 	{ endpoint, version }: Responder,
 ): Promise<{ readonly watchers: number; readonly obstacles: readonly string[]; readonly unchecked: readonly string[] }> {
 	const page = await source.page(endpoint, '/metrics');
-	const metric = (name: string): number => readMetric(page?.text ?? '', name) ?? Number.NaN;
+	const lines = page?.text.split('\n') ?? [];
+	const metric = (name: string): number => readMetric(lines, name) ?? Number.NaN;
 	const streams = metric('etcd_debugging_mvcc_watch_stream_total');
 	const quota = metric('etcd_server_quota_backend_bytes');
 	// A negative quota is disabled.

@@ -133,7 +133,7 @@ async function residentBytes({ session }: Context, when: 'before' | 'after'): Pr
 	try {
 		const response = await sendRequest(url, { tls: tls ?? {}, timeoutMs: METRICS_MILLISECONDS });
 		const { status, text } = await readPage(response, { bytesMax: METRICS_BYTES_MAX });
-		const bytes = readMetric(text, 'process_resident_memory_bytes');
+		const bytes = readMetric(text.split('\n'), 'process_resident_memory_bytes');
 		if (status !== 200 || bytes === null) {
 			throw new Error(status === 200 ? 'the metric is missing' : `status ${status}`);
 		}
