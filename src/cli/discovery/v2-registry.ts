@@ -114,7 +114,7 @@ export class V2Registry implements Registry {
 				redirectsMax: REDIRECTS_MAX,
 			});
 			const bytes = await readBounded(body, { bytesMax: RESPONSE_BYTES_MAX });
-			// Detect the text encoding, because the response may be a static file that was saved from an editor.
+			// The response may be a static file that an editor saved with a byte order mark.
 			return { ok: true, status, headers, body: new TextDecoder(encodingOf(bytes)).decode(bytes) };
 		} catch (error) {
 			return { ok: false, isTimeout: signal.aborted, reason: reasonOf(error) };

@@ -1,5 +1,5 @@
 /**
- * A lenient PEM parser for certificates, keys and CRLs as people save and paste them: in UTF-16, with a BOM, indented, with blank lines, with a
+ * A lenient PEM parser for certificates, keys and CRLs as people save and paste them: with a BOM in UTF-8 or UTF-16, indented, with blank lines, with a
  * literal \n for newlines, or without a final newline. OpenSSL rejects most of these forms.
  */
 import { encodingOf } from '../../base/text-encoding.ts';

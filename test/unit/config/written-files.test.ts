@@ -27,9 +27,7 @@ const AS_SAVED: Readonly<Record<string, Uint8Array>> = {
 	'with a byte order mark': Buffer.from(`\uFEFF${CLEAN}`),
 	'with CRLF': Buffer.from(CLEAN.replaceAll('\n', '\r\n')),
 	'in UTF-16LE with a BOM': Buffer.from(`\uFEFF${CLEAN}`, 'utf16le'),
-	'in UTF-16LE without a BOM': Buffer.from(CLEAN, 'utf16le'),
 	'in UTF-16BE with a BOM': utf16be(`\uFEFF${CLEAN}`),
-	'in UTF-16BE without a BOM': utf16be(CLEAN),
 	'with blank lines and trailing spaces': Buffer.from(`\n\n${CLEAN.replaceAll('\n', '  \n\n')}`),
 	'with tabs before comments': Buffer.from(CLEAN.replace('200', '200\t# ms')),
 	'without a final newline': Buffer.from(CLEAN.trimEnd()),
@@ -60,6 +58,13 @@ function errorOf(bytes: Uint8Array): string {
 
 test('config: written files: a legacy code page is rejected with the line number', () => {
 	assert.match(errorOf(Buffer.from(`name: m1\n${CLEAN}`, 'latin1')), /f\.yml" cannot be read: it is not valid UTF-8 .*line 2\); save it as UTF-8/);
+});
+
+test('config: written files: UTF-16 without a BOM is rejected with the cause', () => {
+	const ascii = 'name: m1\n';
+	for (const bytes of [Buffer.from(ascii, 'utf16le'), utf16be(ascii), Buffer.from(CLEAN, 'utf16le')]) {
+		assert.match(errorOf(bytes), /f\.yml" cannot be read: .*UTF-16 without a byte order mark.*; save it as UTF-8/);
+	}
 });
 
 test('config: written files: a tab used for indentation is rejected with the line number', () => {

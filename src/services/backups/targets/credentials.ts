@@ -1,6 +1,6 @@
 /** Reads the S3 access key, and its session token if it has one, from a file in the format of ~/.aws/credentials, or from the standard AWS environment variables. */
-import { readFile } from 'node:fs/promises';
 import { reasonWithCause, TargetError } from './error.ts';
+import { readTextFile } from './text-file.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -45,7 +45,7 @@ export async function readCredentials({ path, isTemporary }: KeyOptions, environ
 	if (path === '') {
 		return fromEnvironment(environment, isTemporary);
 	}
-	const text = await readFile(path, 'utf8').catch((error: unknown) => {
+	const text = await readTextFile(path).catch((error: unknown) => {
 		throw new TargetError('settings', `--backup-s3-credentials-file: ${path} ${RULE}: ${reasonWithCause(error)}`, { cause: error });
 	});
 	const found = fromText(text, isTemporary);

@@ -3,10 +3,10 @@
  * --backup-key-file is set, files in the target without that suffix are ignored. The format does not authenticate the sender: anyone with the public
  * key can create a valid file.
  */
-import { readFile } from 'node:fs/promises';
 import { Decrypter, Encrypter, identityToRecipient } from 'age-encryption';
 import type { BackupEntry, BackupTarget, Content } from '../target.ts';
 import { reasonWithCause, TargetError } from './error.ts';
+import { readTextFile } from './text-file.ts';
 
 const ENCRYPTED = '.age';
 const KEY_FILE_CHARACTERS_MAX = 65_536;
@@ -22,7 +22,7 @@ export function unencryptedName(name: string): string {
 /** Encryption uses the first key in the file. Decryption tries every key. To rotate keys, add the new key at the top. */
 export async function readKeys(path: string): Promise<readonly string[]> {
 	const rule = 'must contain an age key (a line that starts with AGE-SECRET-KEY-, as written by age-keygen)';
-	const text = await readFile(path, 'utf8').catch((error: unknown) => {
+	const text = await readTextFile(path).catch((error: unknown) => {
 		throw new TargetError('settings', `--backup-key-file: ${path} ${rule}: ${reasonWithCause(error)}`, { cause: error });
 	});
 	const lines = text.slice(0, KEY_FILE_CHARACTERS_MAX).split('\n');

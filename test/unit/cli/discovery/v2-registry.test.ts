@@ -1,4 +1,4 @@
-/** A discovery service may be any web server with static files, saved from an editor in any encoding. */
+/** A discovery service may be any web server with static files, saved from an editor with a byte order mark or CRLF. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -10,7 +10,6 @@ const SAVED: Readonly<Record<string, Buffer>> = {
 	mark: Buffer.from(`\uFEFF${SIZE}`),
 	crlf: Buffer.from(SIZE.replaceAll('\n', '\r\n')),
 	utf16: Buffer.from(`\uFEFF${SIZE}`, 'utf16le'),
-	'utf16-without-mark': Buffer.from(SIZE, 'utf16le'),
 };
 
 const server = createServer((request, response) => {

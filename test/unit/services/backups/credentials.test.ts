@@ -11,7 +11,7 @@ const keys = (id: string, secret: string): string => `aws_access_key_id = ${id}\
 const GOOD = keys('ID', 'se/cr+et=');
 const OTHER = keys('other', 'other');
 
-function read(text: string, isTemporary = false): Promise<Credentials> {
+function read(text: string | Buffer, isTemporary = false): Promise<Credentials> {
 	writeFileSync(file, text);
 	return readCredentials({ path: file, isTemporary }, {});
 }
@@ -25,6 +25,7 @@ const ACCEPTED = {
 	quotes: keys('"ID"', "'se/cr+et='"),
 	comments: `# ${OTHER.replace('\n', '\n; ')}[default] # mine\n${keys('ID # new', 'se/cr+et= ; rotated')}`,
 	'a byte order mark and CRLF': `\uFEFF[default]\n${GOOD}[old]\n${OTHER}`.replaceAll('\n', '\r\n'),
+	'a byte order mark in UTF-16': Buffer.from(`\uFEFF[default]\r\n${GOOD}`, 'utf16le'),
 	'upper case and no spaces': 'AWS_ACCESS_KEY_ID=ID\nAWS_SECRET_ACCESS_KEY=se/cr+et=',
 };
 
