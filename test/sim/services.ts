@@ -13,6 +13,7 @@ import { createServices } from '../../src/server/grpc/services.ts';
 import { MemberChanges } from '../../src/server/members/member-changes.ts';
 import { AuthTableCache } from '../../src/state/auth/auth-table.ts';
 import type { MemberRecord } from '../../src/state/members/record.ts';
+import { NO_OTHER_DISKS, noMigration } from '../support/fakes/server-ports.ts';
 import { openSimAccess } from './access.ts';
 import { CLUSTER_ID } from './bootstrap.ts';
 import { quotaBytesOf } from './draw-plan.ts';
@@ -97,6 +98,8 @@ export function openServices(
 			tables,
 			clock,
 			pools,
+			diskGates: NO_OTHER_DISKS,
+			migration: noMigration(worker),
 		},
 		{ changes, access, workers, snapshots: { begin: () => () => {} } },
 	);

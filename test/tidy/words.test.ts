@@ -70,7 +70,8 @@ test('tidy: words: only one file sets V8 flags, because threads would race on th
 test('tidy: words: pure folders use no clocks, randomness, promises or process', () => {
 	const files = PRODUCT.filter(({ path }) => LAYERS.pure.includes(layerOf(path)));
 	assert.deepEqual(
-		found(files, TIDY.bannedInPure, ({ code }) => code, wordPattern),
+		// Formatting a given time in UTC depends on neither the clock nor the time zone.
+		found(files, TIDY.bannedInPure, ({ code }) => code.replaceAll('new Date(milliseconds).toISOString()', ''), wordPattern),
 		[],
 	);
 });

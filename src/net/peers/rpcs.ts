@@ -120,7 +120,7 @@ export const MIGRATION_KEY: PeerRpc<string, { readonly key: string | null }> = {
 	},
 };
 
-/** Returns JSON with the member's protocol version and its table of all members' versions (versions/survey.ts). Empty if unavailable. */
+/** Returns JSON with the member's protocol version and its table of all members' versions (versions/last-release.ts). Empty if unavailable. */
 export const VERSIONS: PeerRpc<Empty, string> = {
 	...NO_INPUT,
 	method: 'GET',

@@ -4,6 +4,7 @@
  */
 
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
+import { readMetric } from '../../base/text/metric-lines.ts';
 import type { LinkState, MemberRow, MemberState, SlowCause } from '../../protocol/interfaces/dashboard-state.ts';
 
 const FSYNC_METRIC = 'etcd_disk_wal_fsync_duration_seconds';
@@ -41,7 +42,7 @@ export class SlowCauses {
 
 	record({ id, metrics }: MemberState, at: number): void {
 		const known = this.#fsyncs.get(id) ?? [];
-		const sample = { at, seconds: metricValue(metrics, `${FSYNC_METRIC}_sum`), count: metricValue(metrics, `${FSYNC_METRIC}_count`) };
+		const sample = { at, seconds: readMetric(metrics, `${FSYNC_METRIC}_sum`) ?? 0, count: readMetric(metrics, `${FSYNC_METRIC}_count`) ?? 0 };
 		// The counters reset when a member restarts.
 		const before = known.filter((each) => each.count <= sample.count);
 		const first = before.findLastIndex((each) => at - each.at >= WINDOW_MILLISECONDS);
@@ -114,9 +115,4 @@ function outliers(measured: readonly Measured[], least: number): readonly Measur
 
 function termOf({ state }: MemberRow): number {
 	return state?.term ?? 0;
-}
-
-function metricValue(metrics: readonly string[], name: string): number {
-	const line = metrics.find((each) => each.startsWith(`${name} `));
-	return Number(line?.slice(name.length + 1) ?? 0);
 }

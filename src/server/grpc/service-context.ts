@@ -49,10 +49,8 @@ export interface ServicePorts {
 	readonly later: (milliseconds: number, work: () => void) => void;
 	readonly clock: Clock;
 	readonly pools: MemoryPools;
-	/** If omitted, a member that is short of disk space refuses all puts and no deletions. */
-	readonly diskGates?: DiskGates | undefined;
-	/** If omitted, a migration from etcd is not possible. */
-	readonly migration?: MigrationControl | undefined;
+	readonly diskGates: DiskGates;
+	readonly migration: MigrationControl;
 }
 
 /** The context of the services that enforce tenant limits and shed load. */

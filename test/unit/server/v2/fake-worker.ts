@@ -21,6 +21,7 @@ import { bootstrap, list } from '../../../../src/state/members/table.ts';
 import { KeyCounts } from '../../../../src/state/mvcc/key-counts.ts';
 import { readStoreState } from '../../../../src/state/mvcc/store-state.ts';
 import { executeV2 } from '../../../../src/state/v2/execute.ts';
+import { EXECUTION_DEFAULTS } from '../../../support/fakes/actor-defaults.ts';
 import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
 import { NO_OTHER_DISKS } from '../../../support/fakes/server-ports.ts';
 import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
@@ -77,7 +78,15 @@ export function fakeWorker(members: readonly MemberRecord[] = [ALONE]): FakeWork
 			index++;
 			const own = Uint8Array.from(body);
 			if (kind !== COMMAND_KIND.v2) {
-				const entryContext = { index: toIndex(index), term: toTerm(2), ids: null, identity: ANONYMOUS, auth: NO_AUTH, leaseChanges: [] };
+				const entryContext = {
+					...EXECUTION_DEFAULTS,
+					index: toIndex(index),
+					term: toTerm(2),
+					ids: null,
+					identity: ANONYMOUS,
+					auth: NO_AUTH,
+					leaseChanges: [],
+				};
 				const executed = engine.write((view) => executeCommand({ view, state: readStoreState(view), alarms: NO_ALARMS, ...entryContext }, kind, own));
 				done(executed?.code ?? CODES.timeout.code, new Uint8Array(0));
 				return;
