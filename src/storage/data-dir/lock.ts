@@ -1,9 +1,9 @@
 /**
  * Ensures that only one process opens a data directory, using a kernel file lock (fcntl). The lock works across all containers and users that share
  * the file system. The kernel releases it on exit, so it is never stale. Node has no fcntl API, so Node's built-in SQLite takes the lock, by opening
- * a transaction on an empty file. A socket lock (socket-lock.ts) is also held, because older releases do not check the file lock.
+ * a transaction on an empty file. A socket lock (socket-lock.ts) is also held, because the file lock is lost if an operator deletes the file.
  */
-import { existsSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { FatalError } from '../../base/exit-codes.ts';
@@ -48,7 +48,7 @@ export async function lockDirectory(directory: string, self: LockHolder, kind?: 
 		return { lock: null, holder: socket.holder };
 	}
 	try {
-		const database = lockFile(directory);
+		const database = lockFile(directory, 'hold');
 		if (database === null) {
 			await socket.release();
 			return { lock: null, holder: readHolder(directory) };
@@ -69,7 +69,7 @@ export async function findLockHolder(directory: string, self: LockHolder): Promi
 		return { isHeld: true, holder: socket.holder };
 	}
 	await socket.release();
-	const database = hasLockFile(directory) ? lockFile(directory) : undefined;
+	const database = hasLockFile(directory) ? lockFile(directory, 'probe') : undefined;
 	database?.close();
 	return database === null ? { isHeld: true, holder: readHolder(directory) } : { isHeld: false, holder: null };
 }
@@ -82,7 +82,7 @@ async function release(directory: string, database: DatabaseSync, releaseSocket:
 }
 
 /** Returns null if another process holds the lock. */
-function lockFile(directory: string): DatabaseSync | null {
+function lockFile(directory: string, purpose: 'hold' | 'probe'): DatabaseSync | null {
 	const file = join(realpathSync(directory), LOCK_FILE);
 	if (Buffer.byteLength(file) > PATH_BYTES_MAX) {
 		const rule = `the path of ${LOCK_FILE} must be at most ${PATH_BYTES_MAX} bytes, got ${Buffer.byteLength(file)}`;
@@ -98,6 +98,10 @@ function lockFile(directory: string): DatabaseSync | null {
 		database = new DatabaseSync(file, { timeout: WAIT_MILLISECONDS });
 		// An in-memory rollback journal keeps SQLite from creating files here. The transaction writes nothing and is never ended.
 		database.exec('PRAGMA journal_mode=MEMORY; BEGIN EXCLUSIVE');
+		if (purpose === 'hold') {
+			// SQLite opens an unwritable file read-only, and then takes only a shared lock, which a second process would also get.
+			accessSync(file, constants.W_OK);
+		}
 		return database;
 	} catch (error) {
 		database?.close();

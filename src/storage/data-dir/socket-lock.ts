@@ -16,7 +16,7 @@ export interface LockHolder {
 	/** The PID in the holder's own namespace, so it is meaningful only on `host`. */
 	readonly pid: number;
 	readonly name: string;
-	/** Null if the holder runs an older release that does not send its host name. */
+	/** Null if the holder does not report its host name. */
 	readonly host: string | null;
 }
 

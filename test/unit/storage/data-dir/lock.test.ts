@@ -81,6 +81,16 @@ test("directory lock: another user: the directory's owner is rejected while root
 	await (await holdInOtherProcess(path, isRoot ? NOBODY : null)).kill();
 });
 
+test('directory lock: a lock file that the process cannot write to is rejected, because its lock would be shared', async () => {
+	const path = freshDirectory();
+	const isRoot = process.getuid?.() === 0;
+	if (isRoot) {
+		chownSync(path, NOBODY, NOBODY);
+	}
+	writeFileSync(join(path, 'lock.file'), '', { mode: 0o444 });
+	await assert.rejects(holdInOtherProcess(path, isRoot ? NOBODY : null), /ended/);
+});
+
 test('directory lock: a lock file path of 504 bytes works, and a longer one is rejected with the limit', async () => {
 	const of = (bytes: number): string => {
 		const parts = [base, 'x'.repeat(200), 'y'.repeat(200)];
@@ -122,6 +132,14 @@ for (const kind of KINDS) {
 		const path = freshDirectory();
 		const holder = await holdInOtherProcess(path, null, kind);
 		assert.deepEqual(await lock(path, 'second', kind), { lock: null, holder: { pid: holder.pid, name: 'apart', host: hostname() } });
+		await holder.kill();
+	});
+
+	test(`directory lock: ${kind}: the holder keeps the lock if the lock file is deleted`, async () => {
+		const path = freshDirectory();
+		const holder = await holdInOtherProcess(path, null, kind);
+		rmSync(join(path, 'lock.file'));
+		assert.equal((await lock(path, 'second', kind)).lock, null);
 		await holder.kill();
 	});
 
