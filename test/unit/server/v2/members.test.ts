@@ -25,6 +25,11 @@ async function call(method: string, path: string, body = '', headers: Record<str
 
 const urls = (...peerURLs: readonly string[]): string => JSON.stringify({ peerURLs });
 
+test('v2: members: a peer URL whose host name ends in a number is accepted, as in etcd', async () => {
+	const [status, body] = await call('POST', '', urls('http://etcd.2:31390'));
+	assert.deepEqual([status, JSON.parse(body).peerURLs], [201, ['http://etcd.2:31390']]);
+});
+
 test('v2: members: adding a member returns it', async () => {
 	const [status, body] = await call('POST', '', urls(PEER));
 	const id = worker.reader.read(list).at(-1)?.id;
@@ -72,6 +77,11 @@ const REFUSALS: readonly { readonly what: string; readonly request: Parameters<t
 		what: 'a URL without a port',
 		request: ['POST', '', urls('http://a')],
 		response: [400, '{"message":"URL address does not have the form \\"host:port\\": http://a"}'],
+	},
+	{
+		what: 'a port above 65535',
+		request: ['POST', '', urls('http://etcd.2:65536')],
+		response: [400, '{"message":"URL address does not have the form \\"host:port\\": http://etcd.2:65536"}'],
 	},
 	{
 		what: 'an unsupported scheme',
