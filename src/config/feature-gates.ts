@@ -48,20 +48,7 @@ export function featuresOf(config: Pick<Config, 'compactHashCheckTime' | 'initia
 type Read = { readonly gates: ReadonlyMap<string, boolean> } | { readonly rule: string };
 
 export function brokenGates(values: Values): BrokenRule | null {
-	return checkGates(values['feature-gates']);
-}
-
-/**
- * Combines the values of a repeated --feature-gates, as etcd does: the later value overrides only the gates that it names. If the combination is
- * invalid, the later value stands alone. Releases up to 0.8.0 ignored the earlier value, so a member with such a command line must still start.
- */
-export function joinGates({ earlier, later }: { readonly earlier: string; readonly later: string }): string {
-	const joined = [...splitList(earlier), ...splitList(later)].join(',');
-	return checkGates(joined) === null ? joined : later;
-}
-
-function checkGates(text: string): BrokenRule | null {
-	const read = readGates(text);
+	const read = readGates(values['feature-gates']);
 	if ('rule' in read) {
 		return { option: 'feature-gates', rule: read.rule };
 	}
@@ -69,6 +56,11 @@ function checkGates(text: string): BrokenRule | null {
 		return { option: 'feature-gates', rule: 'has LeaseCheckpointPersist=true, which requires LeaseCheckpoint=true' };
 	}
 	return null;
+}
+
+/** Combines the values of a repeated --feature-gates, as etcd does: the later value overrides only the gates that it names. */
+export function joinGates({ earlier, later }: { readonly earlier: string; readonly later: string }): string {
+	return [...splitList(earlier), ...splitList(later)].join(',');
 }
 
 /** `values` must already be validated. */

@@ -57,8 +57,8 @@ export const GROUPS = Object.entries(TABLES).map(([title, options]) => ({
 	names: Object.keys(options) as readonly OptionName[],
 }));
 
-/** The older names of quorate's own options. Output that programs read has these names too, because releases printed them. */
-export const RENAMED = { 'api-lanes': 'api-workers', 'watch-lanes': 'watch-workers' } as const satisfies Record<string, OptionName>;
+/** The older names of quorate's own options. They stay accepted, because `config check` of 0.9.0 writes them into users' files. */
+const RENAMED = { 'api-lanes': 'api-workers', 'watch-lanes': 'watch-workers' } as const satisfies Record<string, OptionName>;
 
 /** Maps other names of options to their main names. Most are etcd's older names. "catch-up" appears only in etcd's configuration files. */
 export const ALIASES: ReadonlyMap<string, OptionName> = new Map(

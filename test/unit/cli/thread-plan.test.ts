@@ -53,17 +53,17 @@ test('cli: config check: the output loads as a file, and leaves automatic values
 	assert.deepEqual([config.placement, config.apiLanes, warnings], ['auto', 0, []]);
 });
 
-test('cli: config check: an edit of api-lanes in the output takes effect, and so does an appended api-workers', () => {
-	const files = [checked().replace('api-lanes: 0', 'api-lanes: 4'), `${checked()}api-workers: 4\n`];
+test('cli: config check: an edit of api-workers in the output takes effect, and so does an appended api-lanes', () => {
+	const files = [checked().replace('api-workers: 0', 'api-workers: 4'), `${checked()}api-lanes: 4\n`];
 	assert.deepEqual(
 		files.map((text) => configured(['--config-file=f'], text).config.apiLanes),
 		[4, 4],
 	);
 });
 
-test('cli: config check and the startup log keep the fields with the older names', () => {
-	const flags = ['--api-workers=3', '--watch-workers=2'];
+test('cli: config check and the startup log print only the current names of the worker options', () => {
+	const flags = ['--api-lanes=3', '--watch-workers=2'];
 	const fields = effectiveFields(configured(flags));
-	assert.deepEqual([fields['api-lanes'], fields['api-workers'], fields['watch-lanes'], fields['watch-workers']], [3, 3, 2, 2]);
-	assert.deepEqual(checked(...flags).match(/^\w+-lanes: \d+/gm), ['api-lanes: 3', 'watch-lanes: 2']);
+	assert.deepEqual([fields['api-lanes'], fields['api-workers'], fields['watch-lanes'], fields['watch-workers']], [undefined, 3, undefined, 2]);
+	assert.deepEqual(checked(...flags).match(/^\w+-(lanes|workers): \d+/gm), ['api-workers: 3', 'watch-workers: 2']);
 });

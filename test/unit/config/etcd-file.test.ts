@@ -65,7 +65,7 @@ test('config: check: the output lists every file option, and is itself an equiva
 	}));
 	assert.ok(checked.kind === 'text');
 	assert.deepEqual(
-		OPTION_NAMES.filter((name) => optionSpec(name).flagOnly !== true && !checked.text.includes(`${name.replace(/-workers$/, '-lanes')}: `)),
+		OPTION_NAMES.filter((name) => optionSpec(name).flagOnly !== true && !checked.text.includes(`${name}: `)),
 		[],
 	);
 	const { config } = read(checked.text);

@@ -175,7 +175,3 @@ test('config: etcd values: a repeated --feature-gates overrides only the gates t
 	assert.equal(checksAtStart('InitialCorruptCheck=true', 'LeaseCheckpoint=true', '', 'LeaseCheckpointPersist=true'), true);
 	assert.equal(checksAtStart('InitialCorruptCheck=true', 'InitialCorruptCheck=false'), false);
 });
-
-test('config: etcd values: an invalid --feature-gates that a later one replaced in earlier releases does not prevent a start', () => {
-	assert.equal(checksAtStart('Unknown=true', 'InitialCorruptCheck=true'), true);
-});
