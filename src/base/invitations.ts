@@ -5,7 +5,7 @@
 
 export const INVITATIONS = '/_quorate/join/';
 export const JOIN_PATH = '/join/';
-/** The query string that requests Admission.security. The field is opt-in because version 0.1.0 cannot read a response with large CRLs. */
+/** A member of 0.9.0 sends Admission.security only if the request has this query string. */
 export const WITH_SECURITY = '?security=true';
 
 /** The file in the data directory that holds the options of a member that joined by token (storage/data-dir/joined-file.ts). */
@@ -23,8 +23,7 @@ export interface Invitation {
 export interface Admission extends Invitation {
 	/** Options that should be the same on all members, as configured on the responding member. */
 	readonly options: Readonly<Record<string, string>>;
-	/** Absent in responses from version 0.1.0. */
-	readonly security?: JoinSecurity;
+	readonly security: JoinSecurity;
 }
 
 /** The security settings of the responding member. */
@@ -46,6 +45,6 @@ export interface JoinCertificates {
 	readonly authority: string;
 	readonly certificate: string;
 	readonly key: string;
-	/** The CA's CRL and the number of certificates that it revokes. Absent if the CA has no CRL, or if version 0.1.0 created the token. */
+	/** The CA's CRL and the number of certificates that it revokes. Absent if the CA has no CRL. */
 	readonly revocations?: { readonly pem: string; readonly count: number };
 }

@@ -80,8 +80,7 @@ async function fetchInvitation(addresses: string, token: JoinToken, directory: s
 	const hint =
 		token.fingerprint === null
 			? ''
-			: '. The token may have been used or may have expired. In either case, members that require client certificates close the connection. ' +
-				'If the CA file has several CAs, the token must come from release 0.8.0 or later';
+			: '. The token may have been used or may have expired. In either case, members that require client certificates close the connection';
 	throw new FatalError('join_failed', `--join: could not redeem the token at any member: ${problems.join('; ')}${hint}`);
 }
 
@@ -136,7 +135,7 @@ async function requestJson(url: URL, request: HttpRequest & Pick<HttpOptions, 't
 	if (status === 200) {
 		return JSON.parse(text);
 	}
-	// A 404 that mentions "invitation" means that the token was rejected. Any other 404 comes from an older member that lacks this route.
+	// A 404 that mentions "invitation" means that the token was rejected. Any other 404 comes from a server that lacks this route, such as etcd.
 	if (status === 404 && text.includes('invitation')) {
 		throw new FatalError('join_failed', `--join-token: ${url.origin} rejected the token: ${text.trim().slice(0, 200)}`);
 	}

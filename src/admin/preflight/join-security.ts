@@ -1,5 +1,5 @@
 /** Computes the TLS files and options of a member that joins with a token. Combines the cluster's settings with those stored for the token. */
-import type { Admission, JoinCertificates, JoinSecurity, PortTrust } from '../../base/invitations.ts';
+import type { Admission, JoinCertificates, PortTrust } from '../../base/invitations.ts';
 import { JOINED_FILES, type JoinedFile } from '../../storage/data-dir/joined-file.ts';
 
 type Options = Readonly<Record<string, string>>;
@@ -33,7 +33,7 @@ const PEM_BLOCK = /-----BEGIN [^-]+-----[^-]+-----END [^-]+-----\n?/g;
 
 export function resolveSecurity(material: JoinMaterial): ResolvedSecurity {
 	const { admission, options, certificates } = material;
-	const inherited = { ...admission.options, ...admission.security?.options };
+	const inherited = { ...admission.options, ...admission.security.options };
 	const [client, peer] = [trustOf('client', material), trustOf('peer', material)];
 	// The client and peer ports share one CA file and one revocation list if the contents match, so there are fewer files to update.
 	const isOwn = (kind: keyof PortTrust): boolean => client[kind] !== null && peer[kind] !== null && client[kind] !== peer[kind];
@@ -77,13 +77,13 @@ function trustOf(port: Port, material: JoinMaterial): PortTrust {
 	if (!isSecure(port, material) || !requiresCertificate(port, material)) {
 		return { authorities: null, revocations: null };
 	}
-	const theirs = admission.security?.[port];
+	const theirs = admission.security[port];
 	const sealed = certificates?.authority ?? null;
-	const authorities = isVerified || sealed === null ? (theirs?.authorities ?? sealed) : sealed;
-	// Add the list from `quorate pki`. The responding member's list may be older, or absent if that member runs 0.1.0.
+	const authorities = isVerified || sealed === null ? (theirs.authorities ?? sealed) : sealed;
+	// Add the list from `quorate pki`. The responding member's list may be older.
 	const issued = certificates?.revocations;
-	const needsIssued = issued !== undefined && (theirs === undefined || issued.count > 0);
-	const blocks = `${theirs?.revocations ?? ''}${needsIssued ? issued.pem : ''}`.match(PEM_BLOCK);
+	const needsIssued = issued !== undefined && issued.count > 0;
+	const blocks = `${theirs.revocations ?? ''}${needsIssued ? issued.pem : ''}`.match(PEM_BLOCK);
 	return { authorities, revocations: blocks === null ? null : [...new Set(blocks)].join('') };
 }
 
@@ -98,7 +98,7 @@ function portOptions(port: Port, material: JoinMaterial, { trust, files }: Trust
 	}
 	const { prefix, crl, rules } = PORTS[port];
 	const { admission, certificates } = material;
-	const theirs: JoinSecurity['options'] = admission.security?.options ?? {};
+	const theirs = admission.security.options;
 	const pick = (names: readonly string[]): Options => Object.fromEntries(Object.entries(theirs).filter(([name]) => names.includes(name)));
 	const own =
 		certificates === null

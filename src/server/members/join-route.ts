@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type Admission, INVITATIONS, type Invitation, JOIN_PATH, type JoinSecurity, WITH_SECURITY } from '../../base/invitations.ts';
+import { type Admission, INVITATIONS, type Invitation, JOIN_PATH, type JoinSecurity } from '../../base/invitations.ts';
 import { parseObject } from '../../base/json.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
@@ -31,7 +31,7 @@ export interface JoinPorts {
 	/** Options that are passed on to the joining member. */
 	readonly options: Admission['options'];
 	/** Reads the current CA files and revocation lists. Throws if one is unusable. */
-	readonly security: (() => JoinSecurity) | null;
+	readonly security: () => JoinSecurity;
 	readonly logger: Logger;
 }
 
@@ -77,7 +77,7 @@ function admit(keys: LocalKv, join: JoinRequest, request: IncomingMessage, respo
 			return;
 		}
 		// Read the settings before consuming the token, so that on failure the client can try another member.
-		const settings = settingsFor(join, request);
+		const settings = settingsFor(join);
 		if (settings === null) {
 			sendText(response, 503, 'this member cannot read its CA files or revocation lists: see its log\n');
 			return;
@@ -98,10 +98,7 @@ function admit(keys: LocalKv, join: JoinRequest, request: IncomingMessage, respo
 	});
 }
 
-function settingsFor({ options, security, logger }: JoinRequest, request: IncomingMessage): Pick<Admission, 'options' | 'security'> | null {
-	if (security === null || !request.url?.endsWith(WITH_SECURITY)) {
-		return { options };
-	}
+function settingsFor({ options, security, logger }: JoinRequest): Pick<Admission, 'options' | 'security'> | null {
 	try {
 		return { options, security: security() };
 	} catch (error) {

@@ -5,8 +5,8 @@ import { EXIT_CODES, type FatalReason } from '../../../src/base/exit-codes.ts';
 import { V2_ERRORS } from '../../../src/state/v2/errors.ts';
 import { cell, code, generatedFrom, table } from './markdown.ts';
 
-/** Codes that no client receives from this release. */
-const INTERNAL: ReadonlySet<CodeName> = new Set(['ok', 'credential_changed', 'deletion_too_large']);
+/** Codes that no client receives. */
+const INTERNAL: ReadonlySet<CodeName> = new Set(['ok', 'credential_changed']);
 const SUBJECTS: readonly (readonly [string, RegExp])[] = [
 	['Overload, leadership and timeouts', /timed out|: (?:not|no) leader$|leader changed|too many requests|server stopped|stream stalled/],
 	['Members', /member|learner|re-configuration|Peer URLs|unhealthy|downgrade|transferee/],

@@ -100,7 +100,9 @@ test('cli: join: a member with its own certificate gets the CAs and lists of eac
 
 test("cli: join: the CA's revocation list is used if the responding member sends none", async () => {
 	const { config } = configured(usual);
-	const joined = joining(config, { certificates: await sealed(), admission: { options: clusterWideOptions(config) } });
+	const trust = { authorities: null, revocations: null };
+	const admission = { options: clusterWideOptions(config), security: { options: clusterWideSecurity(config), client: trust, peer: trust } };
+	const joined = joining(config, { certificates: await sealed(), admission });
 	assert.deepEqual(await compared(joined), await compared(config));
 });
 
@@ -137,7 +139,7 @@ test('cli: join: a revoked certificate is not given to a new member', async () =
 	assert.equal((await examineAuthority(pki.directory, 'm2')).problem, null);
 });
 
-test('cli: join: paths in a joined.json of 0.1.0 are found from any working directory, and after a move', () => {
+test('cli: join: relative and stale paths in joined.json are found from any working directory, and after a move', () => {
 	const directory = makeTempDirectory('joined');
 	const options = { 'cert-file': 'd2/certificates/member.crt', 'trusted-ca-file': '/old/place/certificates/ca.crt' };
 	writeChecksummedFile(directory, { name: 'joined.json', field: 'joined', description: '', inOrder: (content) => content }, { options });

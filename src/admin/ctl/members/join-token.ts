@@ -54,7 +54,7 @@ export function readToken(text: string): JoinToken | null {
 	return MEMBER_NAME.test(name) ? { name, secret: Buffer.from(secret, 'base64url'), fingerprint } : null;
 }
 
-/** The fingerprint covers only the first certificate, so a file with more gets a comment that authenticates them. Earlier releases ignore it. */
+/** The fingerprint covers only the first certificate, so a file with more gets a comment that authenticates them. */
 export function withAuthorityMac(pem: string, token: JoinToken): string {
 	const certificates = certificatesIn(pem);
 	return certificates.length > 1 ? pem + macComment(certificates, token) : pem;

@@ -62,7 +62,7 @@ test('ctl: join token: a certificate whose first line is commented out is not tr
 	equal(authorityMatching(withAuthorityMac(file, token), token), FIRST + SECOND);
 });
 
-test('ctl: join token: the fingerprint is that of earlier releases', () => {
+test('ctl: join token: the fingerprint is that of 0.9.0', () => {
 	for (const file of [FIRST, FIRST + SECOND, `\uFEFF${FIRST}`, `#${FOREIGN}${FIRST}`, `# comment\n\uFEFF${FOREIGN}${FIRST}`]) {
 		equal(makeToken('m4', file).fingerprint, createHash('sha256').update(new X509Certificate(FIRST).raw).digest('base64url'));
 	}
