@@ -161,15 +161,6 @@ for (const isServerSide of [true, false]) {
 	});
 }
 
-test('helm: upgrade: --reuse-values does not keep the grace period of chart 0.5.0', async () => {
-	const released = makeTempDirectory('chart');
-	await plane.run('bash', ['-c', 'git -C "$0/../../.." archive 2b6cf482:config/helm/quorate | tar x -C "$1"', CHART, released]);
-	await plane.run('helm', ['install', 'quorate', released, '--namespace', 'reused', '--create-namespace']);
-	await upgrade('reused', '--reuse-values');
-	const { spec } = await plane.call('GET', '/apis/apps/v1/namespaces/reused/statefulsets/quorate');
-	assert.equal(spec.template.spec.terminationGracePeriodSeconds, 60);
-});
-
 /** `pods` has the state of each pod, by ordinal. `blocker` is the pod that the refusal names, or null if the upgrade is accepted. */
 const DEGRADED = [
 	{ pods: ['down', 'ready', 'ready'], replicaCount: 3, blocker: 'quorate-0' },

@@ -104,7 +104,6 @@ resources:
   limits: { memory: 1Gi }
 
 # A pod normally stops within seconds. Kubernetes kills a pod that hangs after this long.
-# 86400 is treated as 60, because it was the default of chart 0.5.0, which `helm upgrade --reuse-values` carries over.
 terminationGracePeriodSeconds: 60
 
 # A pod that waits for a quorum or for a recovery does not listen, so the startup probe allows 24 hours.

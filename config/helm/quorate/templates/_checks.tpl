@@ -69,11 +69,6 @@
   {{- if not $.Values.skipReadinessCheck -}}
     {{- include "quorate.checkReadiness" (list $ .) -}}
   {{- end -}}
-  {{- /* A chart up to 0.4.0 sets no POD_IP. Its pods do not wait for surplus members to leave before they restart. */ -}}
-  {{- $isOld := not (contains "POD_IP" (toJson .spec.template)) -}}
-  {{- if and $isOld (gt (int .spec.replicas) 0) (ne (int $.Values.replicaCount) (int .spec.replicas)) -}}
-    {{- fail (printf "replicaCount is %d, but must stay %d during the upgrade from chart 0.4.0 or earlier: scale in a second upgrade" (int $.Values.replicaCount) (int .spec.replicas)) -}}
-  {{- end -}}
 {{- end -}}
 {{- end -}}
 

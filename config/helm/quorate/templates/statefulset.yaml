@@ -34,9 +34,7 @@ spec:
       enableServiceLinks: false
       # As PID 1, a member would miss a SIGTERM that arrives while it starts, and run until the grace period ends.
       shareProcessNamespace: true
-      {{- /* --reuse-values carries over 86400, the default of chart 0.5.0. A hung pod would then stay for a day. */}}
-      {{- $grace := int .Values.terminationGracePeriodSeconds }}
-      terminationGracePeriodSeconds: {{ eq $grace 86400 | ternary 60 $grace }}
+      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       securityContext:
         {{- toYaml .Values.podSecurityContext | nindent 8 }}
       {{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "topologySpreadConstraints" "priorityClassName" }}
