@@ -6,7 +6,7 @@ import type { RequestId } from '../base/brand.ts';
 export interface DiskState {
 	/** Free bytes available to the store, minus a safety margin. Negative if less than the margin is free, and null if unknown. */
 	readonly roomBytes: number | null;
-	/** The space that one deletion can use, including the margin. Null if the disk has space for any deletion, or if unknown (release 0.8.0). */
+	/** The space that one deletion can use, including the margin. Null if the disk has space for any deletion, or if unknown. */
 	readonly usableBytes: number | null;
 	/** True if storage has stalled for so long that this member should not become the leader. */
 	readonly isSlow: boolean;

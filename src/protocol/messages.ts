@@ -543,7 +543,7 @@ export interface RttHistory {
 	readonly id: string;
 	readonly hour: RttSeries;
 	readonly day: RttSeries;
-	/** That member's client writes, if any are known. Releases before 0.9.0 omit it. */
+	/** That member's client writes, if any are known. */
 	readonly writes?: WriteHistory;
 	/** Unix milliseconds. Present only in the row of the reporting member itself, which has no RTTs. */
 	readonly clock?: number;

@@ -23,7 +23,7 @@ export interface MemberPlacement {
 	readonly id: string;
 	readonly name: string;
 	readonly isLearner: boolean;
-	/** `unknown` if the member has sent no report to this process: it is down or runs an earlier release. All measurements are then null or empty. */
+	/** `unknown` if the member has sent no report to this process, for example because it is down. All measurements are then null or empty. */
 	readonly condition: MemberCondition | 'unknown';
 	readonly priority: number | null;
 	/** The time until a member that is ready may receive leadership automatically. */

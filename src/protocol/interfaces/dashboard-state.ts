@@ -31,21 +31,21 @@ export interface LinkState {
 	};
 	/** Age of the outstanding probe, or null if there is none. */
 	readonly unanswered: number | null;
-	/** The time since the last response to a probe, and since the last slow response. Null if there was none. Releases before 0.9.0 omit them. */
-	readonly silentMs?: number | null;
-	readonly sinceSlowMs?: number | null;
+	/** The time since the last response to a probe, and since the last slow response. Null if there was none. */
+	readonly silentMs: number | null;
+	readonly sinceSlowMs: number | null;
 	/** True if the outstanding probe's age exceeds both two heartbeat intervals and three times the p99 RTT. */
 	readonly isLate: boolean;
 	readonly isUp: boolean;
-	/** Why the connection failed or was lost, or null if it is up. Members of version 0.1.0 do not report it. */
-	readonly lastError?: string | null;
+	/** Why the connection failed or was lost, or null if it is up. */
+	readonly lastError: string | null;
 	/** Present if the peer cannot be dialed, and has opened the connection itself. `advertised` lists its peer URLs, separated by commas. */
 	readonly reverse?: { readonly dialError: string; readonly advertised: string };
 	/** Present if a clone of the peer was rejected in the last hour. `remote` is its address. */
 	readonly clone?: { readonly remote: string; readonly ageMilliseconds: number };
 	/** Number of times since startup that contact with the peer was lost. */
 	readonly losses: number;
-	/** Absent if the member's version or system does not report it. */
+	/** Absent if the member's system does not report it. */
 	readonly tcp?: TcpStats;
 }
 
@@ -243,22 +243,21 @@ export interface MemberState {
 	readonly usedBytes: number;
 	/** Negative if there is no quota. */
 	readonly quotaBytes: number;
-	/** Releases before 0.9.0 omit it. */
-	readonly disk?: DiskReport;
-	/** True if the v2 API accepts unauthenticated requests even though v3 authentication is enabled. Members on other releases may omit it. */
-	readonly isV2Exposed?: boolean;
-	/** Null if the member is not shedding load. Members on other releases may omit it. */
-	readonly overload?: OverloadState | null;
-	/** The mean time that a runnable thread of the member waited for a CPU in the last few seconds. Null or absent if it is unknown. */
-	readonly cpuWaitMs?: number | null;
+	readonly disk: DiskReport;
+	/** True if the v2 API accepts unauthenticated requests even though v3 authentication is enabled. */
+	readonly isV2Exposed: boolean;
+	/** Null if the member is not shedding load. */
+	readonly overload: OverloadState | null;
+	/** The mean time that a runnable thread of the member waited for a CPU in the last few seconds. Null if it is unknown. */
+	readonly cpuWaitMs: number | null;
 	/** True if `cpuWaitMs` is high enough to distort the member's latencies. */
-	readonly isShortOfCpu?: boolean;
+	readonly isShortOfCpu: boolean;
 	/** True if the container's CPU limit stopped the member while it built this report. */
-	readonly isCpuThrottled?: boolean;
-	/** Null in the first report. Releases before 0.9.0 omit it. */
-	readonly load?: LoadState | null;
-	/** How to get the patched LMDB addon, or null if the member runs it. Releases before 0.4.0 omit it. */
-	readonly addonRemedy?: string | null;
+	readonly isCpuThrottled: boolean;
+	/** Null in the first report. */
+	readonly load: LoadState | null;
+	/** How to get the patched LMDB addon, or null if the member runs it. */
+	readonly addonRemedy: string | null;
 	readonly alarms: readonly { readonly kind: 'NOSPACE' | 'CORRUPT'; readonly member: string }[];
 	readonly links: readonly LinkState[];
 	/** Address and reason of the last TLS connection that the peer port rejected. Absent if there was none in the last few seconds. */
@@ -267,16 +266,16 @@ export interface MemberState {
 	readonly elections: readonly ElectionState[];
 	/** The top entries of /debug/slow on the reporting API worker. */
 	readonly slow: SlowLists;
-	/** The busiest clients of the reporting API worker, busiest first. Members on other releases may omit it. */
-	readonly callers?: readonly CallerState[];
+	/** The busiest clients of the reporting API worker, busiest first. */
+	readonly callers: readonly CallerState[];
 	/** The busiest prefixes, reported in the same way as `callers`. */
-	readonly prefixes?: readonly PrefixState[];
+	readonly prefixes: readonly PrefixState[];
 	/** Present on a leader with scheduled backups. */
 	readonly backups?: BackupState;
-	/** Null if there is no migration or it is done. Members on other releases may omit it. */
+	/** Null if there is no migration or it is done. Absent for a user without the root role. */
 	readonly migration?: MigrationState | null;
-	/** This member's view of leader placement, or null if it is unavailable. Members of version 0.1.0 omit it. */
-	readonly placement?: PlacementState | null;
+	/** This member's view of leader placement, or null if it is unavailable. */
+	readonly placement: PlacementState | null;
 	/** The lines of this member's /metrics that the page displays, verbatim. */
 	readonly metrics: readonly string[];
 }
@@ -330,8 +329,8 @@ export interface ClusterState {
 	readonly members: readonly MemberRow[];
 	/** Sorted most important first. */
 	readonly alerts: readonly Alert[];
-	/** Alerts that the clients of a healthy cluster can cause. They follow `alerts`, and affect no exit code. Releases before 0.9.0 omit them. */
-	readonly notices?: readonly Alert[];
+	/** Alerts that the clients of a healthy cluster can cause. They follow `alerts`, and affect no exit code. */
+	readonly notices: readonly Alert[];
 	/** Sorted worst first. */
 	readonly causes: readonly SlowCause[];
 }
@@ -359,7 +358,7 @@ export interface LeaderRttHistory {
 	readonly day: RttSpan;
 }
 
-/** A time series of the client writes that each member served, one value per step, oldest first. It omits members before release 0.9.0. */
+/** A time series of the client writes that each member served, one value per step, oldest first. */
 export interface WriteSpan {
 	readonly stepMs: number;
 	/** Start of the first step, in Unix time. */
@@ -384,8 +383,7 @@ export interface ClusterWriteHistory {
 
 /** The response of /dashboard/past. */
 export interface PastState extends LeaderRttHistory {
-	/** Releases before 0.9.0 omit it. */
-	readonly writes?: ClusterWriteHistory;
+	readonly writes: ClusterWriteHistory;
 }
 
 export interface KeyRow {

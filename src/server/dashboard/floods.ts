@@ -21,18 +21,13 @@ export interface Flood {
 interface Sample {
 	/** From performance.now(). */
 	readonly at: number;
-	/** Undefined for a release before 0.9.0, whose load is computed from `busy`. */
 	readonly load: MemberState['load'];
-	/** Busy seconds since startup, by thread. */
-	readonly busy: ReadonlyMap<string, number>;
 	/** The number of pending writes. Because of batching, it jumps between zero and several hundred. */
 	readonly pending: number;
 	/** The summed latency of all gRPC writes, in seconds. Its increase per second equals the mean number of pending writes (Little's law). */
 	readonly waited: number;
 }
 
-const BUSY_NAME = 'quorate_thread_busy_seconds_total';
-const BUSY = /\{thread="([^"]*)"\} (\S+)$/;
 const WINDOW_MILLISECONDS = 5_000;
 const SPAN_MILLISECONDS_MIN = 1_500;
 const AGE_MILLISECONDS_MAX = 10_000;
@@ -51,17 +46,10 @@ export class Floods {
 	#flooded: ReadonlySet<string> = new Set();
 
 	record({ id, load, metrics }: MemberState, at: number): void {
-		const busy = new Map<string, number>();
-		for (const line of metrics) {
-			const [, thread, seconds] = (line.startsWith(BUSY_NAME) ? BUSY.exec(line) : null) ?? [];
-			if (thread !== undefined) {
-				busy.set(thread, Number(seconds));
-			}
-		}
 		const known = (this.#samples.get(id) ?? []).filter((sample) => at - sample.at <= WINDOW_MILLISECONDS);
 		const pending = Number(metrics.find((line) => line.startsWith(PENDING))?.slice(PENDING.length) ?? 0);
 		const waited = metrics.reduce((sum, line) => sum + Number(WAITED.exec(line)?.[1] ?? 0), 0);
-		this.#samples.set(id, [...known, { at, load, busy, pending, waited }]);
+		this.#samples.set(id, [...known, { at, load, pending, waited }]);
 	}
 
 	find(members: readonly MemberRow[]): readonly Flood[] {
@@ -72,7 +60,7 @@ export class Floods {
 			if (ageMs > AGE_MILLISECONDS_MAX || first === undefined || first.perSecond < Math.max(REQUESTS_PER_SECOND_MIN, SHARE_MIN * allPerSecond)) {
 				return [];
 			}
-			// A burst of a few seconds is no flood, so a member that diagnoses its own load must also have found a bottleneck.
+			// A burst of a few seconds is no flood, so the member must also have found a bottleneck.
 			const busy = state?.load?.bottleneck === null ? 0 : this.busyOf(id);
 			const pending = this.#pendingOf(id);
 			const phase = this.#flooded.has(id) ? 'goesOn' : 'begins';
@@ -93,16 +81,8 @@ export class Floods {
 	/** The recent utilization of the member's busiest thread, from 0 to 1. Waiting for the disk does not count, because a WAL is always waiting. */
 	busyOf(member: string): number {
 		const load = this.#samples.get(member)?.at(-1)?.load;
-		if (load !== undefined) {
-			const shares = load?.threads.map(({ busy, working, waitingForCpu }) => (working === null ? busy : working + (waitingForCpu ?? 0)));
-			return Math.min(1, Math.max(0, ...(shares ?? [])));
-		}
-		const span = this.#spanOf(member);
-		if (span === null) {
-			return 0;
-		}
-		const shares = [...span.last.busy].map(([thread, seconds]) => seconds - (span.first.busy.get(thread) ?? 0));
-		return Math.min(1, Math.max(0, ...shares) / span.seconds);
+		const shares = load?.threads.map(({ busy, working, waitingForCpu }) => (working === null ? busy : working + (waitingForCpu ?? 0)));
+		return Math.min(1, Math.max(0, ...(shares ?? [])));
 	}
 
 	#spanOf(member: string): { readonly first: Sample; readonly last: Sample; readonly seconds: number } | null {

@@ -68,7 +68,7 @@ export class SlowCauses {
 		const isLoad = ({ member, milliseconds }: Measured): boolean => {
 			const tcp = links.find(({ id }) => id === member)?.tcp;
 			const row = members.find(({ id }) => id === member);
-			const isThrottled = row?.state?.isShortOfCpu === true && row.state.isCpuThrottled === true;
+			const isThrottled = row?.state?.isShortOfCpu === true && row.state.isCpuThrottled;
 			const isBusy = busyOf(member) >= BUSY_SHARE || row?.isStale === true || isThrottled;
 			const isStarved = (row?.state?.cpuWaitMs ?? 0) >= STARVED_MILLISECONDS;
 			return isStarved || (tcp?.rttMs != null && !tcp.isLossy && milliseconds > TIMES_KERNEL_RTT * tcp.rttMs && isBusy);

@@ -15,7 +15,7 @@ const QUOTA_REMEDY = 'compact the history, after deleting keys if necessary, or 
 export function spaceAlerts(members: readonly MemberRow[], states: readonly MemberState[]): readonly Alert[] {
 	// Alarms are cluster-wide, so one member's report is enough.
 	const raisers = (states[0]?.alarms ?? []).filter(({ kind }) => kind === 'NOSPACE').map(({ member }) => member);
-	const disks = states.filter(({ disk }) => disk?.isShort).map((state) => shortDisk(state, members, raisers.length > 0));
+	const disks = states.filter(({ disk }) => disk.isShort).map((state) => shortDisk(state, members, raisers.length > 0));
 	if (raisers.length > 0) {
 		return [...noSpace(raisers, members), ...disks];
 	}
@@ -28,12 +28,11 @@ function noSpace(raisers: readonly string[], members: readonly MemberRow[]): rea
 	const fullStores = members.filter(({ state }) => state !== null && usesShare(state, CLEARED_SHARE));
 	const voters = members.filter(({ learner }) => !learner);
 	const lacksSpace = ({ id, state }: MemberRow): boolean =>
-		// An earlier release does not report its disk, but has no other reason to raise the alarm below the quota.
-		state?.disk === undefined ? raisers.includes(id) && fullStores.length === 0 : (state.disk.roomBytes ?? RECOVERED_AT_BYTES) < RECOVERED_AT_BYTES;
+		// A member without a report had no reason but its disk to raise the alarm below the quota.
+		state === null ? raisers.includes(id) && fullStores.length === 0 : (state.disk.roomBytes ?? RECOVERED_AT_BYTES) < RECOVERED_AT_BYTES;
 	const short = voters.filter(lacksSpace);
 	const alerts: Alert[] = [];
-	// Not every member of an earlier release whose disk is short has raised an alarm.
-	if (2 * short.length >= voters.length || short.some(({ state }) => state !== null && state.disk === undefined)) {
+	if (2 * short.length >= voters.length) {
 		const names = listOf(short.map(titleOf));
 		alerts.push({
 			...about,
@@ -85,7 +84,7 @@ function nearlyFullStore(state: MemberState, members: readonly MemberRow[]): Ale
 
 /** Twice the space at which a member recovers, because writes consume some of it in the meantime. */
 function missingSpace(state: MemberState | null): string {
-	const roomBytes = state?.disk?.roomBytes ?? null;
+	const roomBytes = state?.disk.roomBytes ?? null;
 	return roomBytes === null ? 'space' : `at least ${Math.ceil((2 * RECOVERED_AT_BYTES - roomBytes) / MEBIBYTE)} MiB`;
 }
 

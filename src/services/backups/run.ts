@@ -16,7 +16,7 @@ import type { BackupProgress, ReportBackup } from './work/progress.ts';
 export type TargetSource = { readonly settings: BackupTargetSettings } | { readonly words: readonly string[] };
 
 export interface ChosenBackup extends ListedBackup {
-	/** Doubts about the backup's date. Absent in responses from older members. */
+	/** Doubts about the backup's date. Absent if the backup was chosen by name. */
 	readonly warnings?: readonly string[];
 }
 

@@ -30,7 +30,7 @@ after(async () => {
 });
 
 /** Shows the member's real state, except for its load and name. */
-async function showWithLoad(load: LoadState | undefined, name = 'm1'): Promise<Page> {
+async function showWithLoad(load: LoadState | null, name = 'm1'): Promise<Page> {
 	const state = await nextState(member);
 	const event = { ...state, isWhole: true, members: state.members.map((row) => ({ ...row, name, state: { ...row.state, load } })) };
 	const tab = browser.contexts()[0]?.pages()[0];
@@ -83,21 +83,8 @@ test('dashboard: threads: only the saturated worker is marked, and its settings 
 	assert.equal(await page.locator('.actor-bar:has(.warning)').getAttribute('data-actor'), 'api/1');
 });
 
-test('dashboard: threads: a member of an earlier release gets a note instead of a diagram', async () => {
-	const page = await showWithLoad(undefined);
-	await page.getByText('does not report the load of its threads').waitFor();
-	assert.equal(await page.locator('.actor-diagram').count(), 0);
-});
-
-test('dashboard: write history: a member that was downgraded gets a note, although its earlier writes are known', async () => {
-	const page = await showWithLoad(undefined);
-	await page.getByRole('link', { name: 'Leader latency' }).click();
-	await page.locator('.write-history canvas').waitFor();
-	assert.equal(await page.getByText('releases before 0.9.0 do not record them').count(), 1);
-});
-
 test('dashboard: a long member name without hyphens fits a phone, in the Threads view and in the write history', async () => {
-	const page = await showWithLoad(undefined, 'long_name_'.repeat(6));
+	const page = await showWithLoad(null, 'long_name_'.repeat(6));
 	await page.setViewportSize({ width: 390, height: 700 });
 	assert.deepEqual(await findCutOff(page), []);
 	await page.getByRole('link', { name: 'Leader latency' }).click();

@@ -23,7 +23,7 @@ const LINK: LinkState = {
 const OFTEN_SLOW = { ...LINK.hour, count: 3_600, p99: 151 };
 const STATE: MemberState = {
 	id: 'a',
-	version: '0.1.0',
+	version: '0.9.0',
 	startedAt: 0,
 	role: 'follower',
 	term: 3,
@@ -38,6 +38,7 @@ const STATE: MemberState = {
 	fileBytes: 100,
 	usedBytes: 50,
 	quotaBytes: 100,
+	disk: { roomBytes: null, isShort: false, isStalled: false },
 	alarms: [],
 	links: [],
 	slow: { minute: [], hour: [] },
@@ -204,7 +205,6 @@ test('dashboard alerts: NOSPACE is worded by its cause', () => {
 	assert.deepEqual(titles(99, free, free, short), ['The store of mb is full']);
 	assert.deepEqual(titles(99, free, short, short), ['The disks of mb and mc are nearly full', 'The store of mb is full']);
 	assert.deepEqual(titles(1, free, free, short), ['The NOSPACE alarm of mb is still active']);
-	assert.deepEqual(titles(1, {}, {}, {}), ['The disk of mb is nearly full'], 'members that do not report their disks');
 });
 
 test('dashboard alerts: RTT spikes that have ended are not reported for the rest of the minute', () => {

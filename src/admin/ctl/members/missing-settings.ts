@@ -12,8 +12,6 @@ export interface Newcomer {
 }
 
 const UNKNOWN = "could not read the other members' settings: check --auth-token, --audit-log, the --backup- flags and the TLS flags manually";
-const NOT_HANDED_OVER =
-	'--client-crl-file and --peer-crl-file (unless --pki has crl.pem), allowed certificate names, --cipher-suites, TLS versions, --cors, --host-whitelist and --audit-log';
 const ADDITIONS: Readonly<Record<string, string>> = {
 	'backup-target': ', and the other --backup- flags',
 	'backup-key-file': ', and a copy of that file',
@@ -36,15 +34,9 @@ export async function factsAt(session: Session, url: string): Promise<MemberFact
 }
 
 export function missingSettingsOf(members: readonly MemberFacts[], newcomer: Newcomer): readonly string[] {
-	const local = new Map(members.flatMap((facts) => Object.entries(facts.localOptions ?? olderLocalOptions(facts))));
+	const local = new Map(members.flatMap((facts) => Object.entries(facts.localOptions)));
 	const flags = [...local].map(([name, value]) => `--${name} ${value}${ADDITIONS[name] ?? ''}`);
-	const older = [...new Set(members.filter(({ security }) => security === undefined).map(({ name }) => name))];
-	return [
-		...missingCertificates(members, newcomer),
-		...flags,
-		...(older.length === 0 ? [] : [`these settings, if set on ${older.join(', ')}, whose older version does not pass them on: ${NOT_HANDED_OVER}`]),
-		...(members.length === 0 ? [UNKNOWN] : []),
-	];
+	return [...missingCertificates(members, newcomer), ...flags, ...(members.length === 0 ? [UNKNOWN] : [])];
 }
 
 function missingCertificates(members: readonly MemberFacts[], { clientUrls, peerUrls, hasCertificate }: Newcomer): readonly string[] {
@@ -60,10 +52,4 @@ function missingCertificates(members: readonly MemberFacts[], { clientUrls, peer
 		const isSelfSigned = theirs.length > 0 && theirs.every((certificate) => certificate.isSelfSigned);
 		return hasCertificate || isSelfSigned ? [] : [`--${prefix}cert-file and --${prefix}key-file, because --pki was not given`];
 	});
-}
-
-/** Members at version 0.1.0 report only their auth token type and their backup target. */
-function olderLocalOptions({ options }: MemberFacts): Readonly<Record<string, string>> {
-	const target = options['backup-target'] ?? 'none';
-	return { ...(options['auth-token'] === 'jwt' ? { 'auth-token': 'jwt,...' } : {}), ...(target === 'none' ? {} : { 'backup-target': target }) };
 }

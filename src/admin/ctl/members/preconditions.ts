@@ -49,7 +49,7 @@ export async function addLearner(session: Session, peerUrls: readonly string[]) 
 	}
 }
 
-/** Throws if an endpoint would reject one more learner. etcd and older releases do not report their limit, so they pass. */
+/** Throws if an endpoint would reject one more learner. etcd does not report its limit, so it passes. */
 export async function checkLearnerLimit(session: Session, members: readonly Member[]): Promise<void> {
 	const learners = members.filter(({ isLearner }) => isLearner).length;
 	const urls = (await session.channel()).endpoints.filter((url) => !url.startsWith('unix'));

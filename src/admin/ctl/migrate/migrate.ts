@@ -141,7 +141,7 @@ async function request<Request, Response>(session: Session, method: Method<Reque
 		return (await session.call(method, message, CALL_MILLISECONDS)).message;
 	} catch (error) {
 		if (error instanceof RpcError && error.code === GRPC.unimplemented) {
-			const advice = '--endpoints or ETCDCTL_ENDPOINTS must name the new quorate cluster, not etcd or an older release';
+			const advice = '--endpoints or ETCDCTL_ENDPOINTS must name the new quorate cluster, not etcd';
 			throw new Failure(EXIT.error, `${(await session.endpoints()).join(',')} does not serve this command (${error.message}): ${advice}`);
 		}
 		throw error;

@@ -5,10 +5,9 @@ import type { StreamState } from '../../../clients/status/stream-state.ts';
 import type { ClusterEvent, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { hasFailedCalls } from '../../../server/dashboard/metric-alerts.ts';
 import { type Checked, checked, combined, type Diagnosis, type Finding, notChecked, PASSED } from '../finding.ts';
-import { uncheckedAddon } from '../member/addon.ts';
 import { FACTS_PATH, readFacts } from '../member/facts.ts';
 import { judgeMember, uncheckedMachine } from '../member/rules.ts';
-import { mergeFindings, withCurrentAlerts } from './current-alerts.ts';
+import { mergeFindings } from './merge-findings.ts';
 import { judgeAlerts, MEMBER_DOWN } from './reachability.ts';
 import { awaitReports, type Reports } from './reports.ts';
 import {
@@ -20,7 +19,6 @@ import {
 	slowFailover,
 	uncheckedOptions,
 	uncheckedStatus,
-	unmeasuredThreads,
 } from './rules.ts';
 import { judgeSecurity, uncheckedSecurity } from './security.ts';
 import { withStarvedMembers } from './starved.ts';
@@ -48,9 +46,7 @@ const UNAVAILABLE = 503;
 const REFUSED: readonly number[] = [401, 403];
 
 export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
-	const watched = await watch(ports);
-	const { samples } = watched;
-	const reported = withCurrentAlerts(watched);
+	const { state: reported, samples } = await watch(ports);
 	const atEndpoints = await Promise.all(ports.endpoints.map((url) => queryEndpoint(url, reported, ports)));
 	const given = atEndpoints.flatMap(({ report }) => report ?? []);
 	const state = withNames(reported, given);
@@ -67,9 +63,8 @@ export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
 	const own = combined(
 		{ ...PASSED, notices: alerts.filter(({ name }) => FAILED_REQUESTS.has(name)) },
 		checked(judgeAddresses(members)),
-		...members.map(uncheckedAddon),
 		...members.map(uncheckedStatus),
-		{ ...PASSED, notices: [...(state.notices ?? []).map((notice) => alertToFinding(notice, members)), ...unmeasuredThreads(members)] },
+		{ ...PASSED, notices: state.notices.map((notice) => alertToFinding(notice, members)) },
 		{ ...PASSED, notices: slowFailover(members, facts) },
 		judgeFsyncLatency(state, samples, facts),
 		...atEndpoints,

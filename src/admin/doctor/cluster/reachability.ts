@@ -43,7 +43,7 @@ export function judgeAlerts({ state, responding, own }: Reachability): readonly 
 function failedDials(id: string, reporting: readonly MemberRow[]): readonly FailedDial[] {
 	return reporting.flatMap((from) => {
 		const link = from.state?.links.find((each) => each.id === id);
-		return link === undefined || link.isUp ? [] : [{ from: titleOf(from), error: link.lastError ?? null }];
+		return link === undefined || link.isUp ? [] : [{ from: titleOf(from), error: link.lastError }];
 	});
 }
 

@@ -15,7 +15,7 @@ export function* judgeSecurity(members: readonly MemberFacts[]): Iterable<Findin
 	for (const port of ['client', 'peer'] as const) {
 		// A port without TLS, or with unusable files, is reported separately.
 		const read = members.flatMap(({ name, security }) => {
-			const facts = security?.[port];
+			const facts = security[port];
 			return facts?.kind === 'read' ? [{ ...facts, name }] : [];
 		});
 		yield* revocations(port, read);
@@ -24,16 +24,11 @@ export function* judgeSecurity(members: readonly MemberFacts[]): Iterable<Findin
 	yield* tokenKeys(members);
 }
 
-/** Lists the members whose token key is unreadable, and those that use TLS but run version 0.1.0, which does not report CAs and revocation lists. */
-export function uncheckedSecurity(members: readonly Pick<MemberFacts, 'name' | 'security' | 'certificates'>[]): readonly Unchecked[] {
-	return members.flatMap(({ name: where, security, certificates }) => {
-		if (security === undefined && certificates.some(({ isSelfSigned }) => !isSelfSigned)) {
-			return [{ where, why: 'its version does not report its CAs and revocation lists: check these files manually' }];
-		}
-		return security?.tokenKey?.endsWith(UNREADABLE_KEY)
-			? [{ where, why: 'its --auth-token key was not checked, because it cannot read the file' }]
-			: [];
-	});
+/** Lists the members whose token key is unreadable. */
+export function uncheckedSecurity(members: readonly Pick<MemberFacts, 'name' | 'security'>[]): readonly Unchecked[] {
+	return members
+		.filter(({ security }) => security.tokenKey?.endsWith(UNREADABLE_KEY))
+		.map(({ name }) => ({ where: name, why: 'its --auth-token key was not checked, because it cannot read the file' }));
 }
 
 function* revocations(port: Port, members: readonly Read[]): Iterable<Finding> {
@@ -77,7 +72,7 @@ function* authorities(port: Port, members: readonly Read[]): Iterable<Finding> {
 }
 
 function* tokenKeys(members: readonly MemberFacts[]): Iterable<Finding> {
-	const groups = groupsOf(members.flatMap(({ name, security }) => (security?.tokenKey ? [{ name, value: security.tokenKey }] : [])));
+	const groups = groupsOf(members.flatMap(({ name, security }) => (security.tokenKey ? [{ name, value: security.tokenKey }] : [])));
 	if (groups.length > 1) {
 		yield {
 			name: 'optionsDiffer',

@@ -1,7 +1,6 @@
-/** Checks that members and this installation have the patched LMDB addon (docs/internals/lmdb-addon.md). */
-import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
+/** Checks that this installation has the patched LMDB addon (docs/internals/lmdb-addon.md). */
 import { addonProblem, addonRemedy } from '../../../storage/lmdb/addon/status.ts';
-import { type Checked, checked, notChecked, PASSED } from '../finding.ts';
+import { type Checked, checked, PASSED } from '../finding.ts';
 
 const NAME = 'unpatchedLmdb';
 const RISK = 'The published LMDB binary can corrupt a store of any size.';
@@ -14,13 +13,6 @@ export function judgeInstallation(): Checked {
 	const what = `This installation cannot load the patched LMDB addon: ${problem}`;
 	const why = `${RISK} A member therefore refuses to start, unless --unsafe-allow-unpatched-lmdb is set.`;
 	return checked([{ name: NAME, severity: 'critical', where: '', what, why, remedy: addonRemedy() }]);
-}
-
-/** A member that runs without the addon raises an alert. */
-export function uncheckedAddon({ id, name, state }: MemberRow): Checked {
-	return state !== null && state.addonRemedy === undefined
-		? notChecked(name || id, 'its version does not report whether it runs the patched LMDB addon: upgrade it')
-		: PASSED;
 }
 
 export function isAddonAlert({ name }: { readonly name: string }): boolean {

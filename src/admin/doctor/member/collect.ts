@@ -11,7 +11,7 @@ import { diskFacts, machineFacts } from './machine.ts';
 import { securityFacts } from './security.ts';
 
 /** `memberId` is in hex, and `usedBytes` is the size of the store. */
-export async function collectFacts(config: Config, memberId: string, usedBytes: number): Promise<MemberFacts> {
+export async function collectFacts(config: Config, memberId: string, usedBytes: number): Promise<Omit<MemberFacts, 'cpuWaitMs'>> {
 	const { name, dataDir, quotaBackendBytes, unsafeNoFsync } = config;
 	const wal = walTargetOf({ dataDirectory: resolve(dataDir), walDir: config.walDir });
 	return {

@@ -11,7 +11,7 @@ export interface MemberFacts {
 	/** In hex. */
 	readonly id: string;
 	readonly name: string;
-	/** Drawn when the process starts. It tells apart processes that have the same IDs. Absent in earlier releases. */
+	/** Drawn when the process starts. It tells apart processes that have the same IDs. Absent in 0.9.0. */
 	readonly processId?: string;
 	/** The member's clock, in Unix milliseconds. */
 	readonly now: number;
@@ -20,13 +20,12 @@ export interface MemberFacts {
 	/** False if the member runs with --unsafe-no-fsync. */
 	readonly flushes: boolean;
 	readonly machine: MachineFacts;
-	/** The mean wait for a CPU while these facts were collected. Null if the system does not report it, and absent in earlier releases. */
-	readonly cpuWaitMs?: number | null;
+	/** The mean wait for a CPU while these facts were collected. Null if the system does not report it. */
+	readonly cpuWaitMs: number | null;
 	readonly certificates: readonly CertificateFacts[];
-	/** Absent in version 0.1.0. */
-	readonly security?: SecurityFacts;
-	/** The options that a new member does not inherit when it joins with a token, keyed by name. Absent in version 0.1.0. */
-	readonly localOptions?: Readonly<Record<string, string>>;
+	readonly security: SecurityFacts;
+	/** The options that a new member does not inherit when it joins with a token, keyed by name. */
+	readonly localOptions: Readonly<Record<string, string>>;
 }
 
 export interface SecurityFacts {
@@ -46,8 +45,8 @@ export type PortSecurity =
 			readonly revocations: { readonly file: string; readonly count: number; readonly digest: string } | null;
 			/** The member's own certificate files that are on its revocation list. */
 			readonly revokedOwn: readonly string[];
-			/** Why a handshake with the member's own files fails, or null. Absent in earlier releases. */
-			readonly handshakeFailure?: string | null;
+			/** Why a handshake with the member's own files fails, or null. */
+			readonly handshakeFailure: string | null;
 	  }
 	| { readonly kind: 'unusable'; readonly problem: string };
 
@@ -61,7 +60,7 @@ export interface MachineFacts {
 		readonly limitBytes: number;
 	} | null;
 	readonly disk: DiskFacts | null;
-	/** The disk of --wal-dir. Absent if the WAL is in the data directory, and in earlier releases. */
+	/** The disk of --wal-dir. Absent if the WAL is in the data directory. */
 	readonly walDisk?: DiskFacts | null;
 }
 

@@ -126,7 +126,7 @@ async function examineSecurity(config: Config): Promise<Checked> {
 	const [certificates, security] = [certificateFacts(config), await securityFacts(config)];
 	return {
 		findings: judgeTls(name, { certificates, security }, Date.now()),
-		unseen: uncheckedSecurity([{ name, certificates, security }]),
+		unseen: uncheckedSecurity([{ name, security }]),
 	};
 }
 

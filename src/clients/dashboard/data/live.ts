@@ -68,7 +68,7 @@ export function useLive(): Live {
 						isFetchingHistory = false;
 						newestHistory = typeof response === 'string' ? (newestHistory ?? emptyHistory(Date.now())) : historyFrom(response);
 					}
-					setWriteHistory((before) => (typeof response === 'string' ? before : (response.writes ?? null)));
+					setWriteHistory((before) => (typeof response === 'string' ? before : response.writes));
 					show();
 				});
 			}

@@ -8,7 +8,7 @@ import type { BackupTarget } from '../target.ts';
 import { unencryptedName } from '../targets/encryption.ts';
 import type { TargetError } from '../targets/error.ts';
 import { folderOf } from '../work/backup-name.ts';
-import { missingKeyError, type PlacedBackup, readBackups } from '../work/listing.ts';
+import { type ListedBackup, missingKeyError, readBackups } from '../work/listing.ts';
 import { lastRestoreAt } from './lineage.ts';
 import type { RestoreMarker } from './marker.ts';
 import { isRecorded, type RecordedRestore, type Recording, readRestores, readRestoresAndForced, recordRestore } from './records.ts';
@@ -17,7 +17,7 @@ import { pausedError, readKnownStores, standingOf, writeKnownStores } from './st
 /** What the target holds for one cluster. The names of the backups lack the suffix of encrypted files. */
 export interface TargetContent {
 	readonly restores: readonly RecordedRestore[];
-	readonly backups: readonly PlacedBackup[];
+	readonly backups: readonly ListedBackup[];
 }
 
 /** Records the restore that the job shows, if any, and returns true if there was one. Throws if backups must pause. */

@@ -2,9 +2,9 @@
  * Records each restore of a cluster as an unencrypted file at its backup target. In restores/CLUSTER/20261224T031500123Z-r1233-1798081204000-
  * w1798082160000, the parts are the time of the restore, the restored revision, the Unix time of that revision (omitted if unknown), and the Unix
  * time at which the file was written. The file's second line is JSON that lists what the target held before the restore, because dates from a wrong
- * clock cannot show that. Older quorate versions read only the name, or ignore this folder.
+ * clock cannot show that.
  *
- * The record of a forced cluster ends in -forced, which older versions ignore. It applies only to restores from the log archive. A member may be
+ * The record of a forced cluster ends in -forced. It applies only to restores from the log archive. A member may be
  * forced after it has lost data, so that record must not affect which backups are kept, or which is the latest.
  */
 import { text } from 'node:stream/consumers';
@@ -91,7 +91,7 @@ export async function recordRestore(
 ): Promise<void> {
 	// Use the earliest import, because some members may have been imported after the restored cluster started.
 	const { importedAt, revision, stateAt, source = '' } = markers.reduce((a, b) => (b.importedAt < a.importedAt ? b : a));
-	// Restores are ordered by this time, and older versions also compare it with the dates of backups.
+	// Restores are ordered by this time, and a record without a second line is also compared with the dates of backups.
 	const previous = lastRestoreAt(await readRestoresAndForced(raw));
 	const at = backups.reduce((latest, backup) => Math.max(latest, backup.at + 1), Math.max(importedAt, previous + 1));
 	const earlier = [...backups.map(({ name }) => [name, 0] as const), ...chains];

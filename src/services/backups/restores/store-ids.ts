@@ -3,7 +3,7 @@
  * cluster that lost all its data has the same ID, and so has another machine with the same flags.
  *
  * Each member draws a random *store ID*, keeps it beside its store, and adds the store IDs that its leader knows. The IDs therefore survive the
- * replacement of every member, but not the loss of all data. The leader writes them to restores/CLUSTER/stores, which older versions ignore.
+ * replacement of every member, but not the loss of all data. The leader writes them to restores/CLUSTER/stores, which 0.9.0 ignores.
  */
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -82,7 +82,7 @@ export function writeKnownStores(raw: BackupTarget, clusterId: string, known: Kn
 	return raw.put(nameOf(clusterId), [Buffer.from(`${JSON.stringify(known)}\n`)]);
 }
 
-/** `unknown` means that only older versions have made backups in this history, or none. */
+/** `unknown` means that no backup in this history has recorded its store IDs. */
 export function standingOf(ids: readonly string[], { accepted, rejected }: KnownStores): 'accepted' | 'unknown' | 'other' | 'rejected' {
 	if (ids.some((id) => rejected.includes(id))) {
 		return 'rejected';

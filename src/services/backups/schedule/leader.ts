@@ -14,7 +14,7 @@ import type { Dated } from '../work/listing.ts';
 import type { MadeBackup } from '../work/make.ts';
 import type { MakerReport } from './maker.ts';
 
-/** The leader's state. Leaders of older versions report only the fields of BackupState. */
+/** The leader's state. */
 export interface ScheduleState extends BackupState {
 	/** The time since `ageFrom`, on the leader's monotonic clock. */
 	readonly ageMs: number;
@@ -34,7 +34,7 @@ export interface SchedulePorts extends Clocks {
 	readonly selfId: string;
 	readonly leads: () => boolean;
 	readonly members: () => readonly ScheduledMember[];
-	/** `id` may be this member's own ID. Resolves with null if the member does not respond, runs too old a version, or has no backup settings. */
+	/** `id` may be this member's own ID. Resolves with null if the member does not respond or has no backup settings. */
 	readonly request: (id: string, order: Order) => Promise<MakerReport | null>;
 	/** Finds the newest backup since the last restore. First records the restore that `evidence` shows, or fails if backups must pause. */
 	readonly findNewest: (evidence: RestoreEvidence) => Promise<Outcome<JobResults['newest']>>;
@@ -179,10 +179,7 @@ export class BackupSchedule {
 		const stored = found?.ok === true ? found.value : null;
 		this.#adoptNewest(stored, seen, reported);
 		this.#noteDate(stored?.lastDated ?? null);
-		const tested = seen.filter(({ restoredAt }) => restoredAt > 0);
-		const { restoreTestMs } = this.#settings;
-		this.#restoredBegan =
-			reported - Math.min(...tested.map(({ restoredAt, restoredAgeMs }) => restoredAgeMs ?? this.#ageOf(restoredAt, restoreTestMs)));
+		this.#restoredBegan = reported - Math.min(...seen.flatMap(({ restoredAgeMs }) => restoredAgeMs ?? []));
 		const [maker, report] = [...reports].find(([, { isMaking }]) => isMaking) ?? [];
 		if (maker !== undefined && report !== undefined) {
 			this.#ordered = { member: maker, attempt: report.attempt, began: monotonic(), silentSince: null };
@@ -202,17 +199,17 @@ export class BackupSchedule {
 		if (newest === undefined || (newest.revision === 1 && this.#ports.isMigrated?.() === true)) {
 			return;
 		}
-		const isMeasured = seen.some(({ good, goodAgeMs }) => good?.name === newest.name && goodAgeMs !== undefined);
-		const dated = isMeasured ? [] : [this.#ageOf(newest.at, this.#settings.intervalMs)];
+		const isMeasured = seen.some(({ good }) => good?.name === newest.name);
+		const dated = isMeasured ? [] : [this.#ageOf(newest.at)];
 		const ageMs = Math.round(Math.min(...dated, ...seen.flatMap(({ goodAgeMs }) => goodAgeMs ?? [])));
 		this.#newest = { ...newest, at: this.#ports.now() - ageMs };
 		this.#newestBegan = reported - ageMs;
 	}
 
-	/** The age that a date implies. A date in the future leaves the age unknown, so it counts as at least `dueMs`. */
-	#ageOf(at: number, dueMs: number): number {
+	/** The age that a date implies. A date in the future leaves the age unknown, so it counts as at least the backup interval. */
+	#ageOf(at: number): number {
 		const now = this.#ports.now();
-		return isInFuture(at, now) ? Math.max(dueMs, at - now) : Math.max(0, now - at);
+		return isInFuture(at, now) ? Math.max(this.#settings.intervalMs, at - now) : Math.max(0, now - at);
 	}
 
 	#noteDate(lastDated: Dated | null): void {

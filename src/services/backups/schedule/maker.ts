@@ -12,12 +12,12 @@ export interface MakerReport {
 	readonly outcome: Outcome<MadeBackup> | null;
 	/** This member's last successful backup. */
 	readonly good: MadeBackup | null;
-	/** Start time of the last backup that passed a test restore, or 0 if none did. */
+	/** Start time of the last backup that passed a test restore, or 0 if none did. Only a leader of 0.9.0 reads it. */
 	readonly restoredAt: number;
-	/** Milliseconds since the start of `good` and of the last test restore, on the monotonic clock. Older members report only the dates. */
+	/** Milliseconds since the start of `good` and of the last test restore, on the monotonic clock. Absent if there was none. */
 	readonly goodAgeMs?: number;
 	readonly restoredAgeMs?: number;
-	/** Absent in responses from older members. */
+	/** Absent in responses from members of 0.9.0. */
 	readonly storeIds?: readonly string[];
 	/** Present only if an import created this member's data directory. */
 	readonly marker?: RestoreMarker;

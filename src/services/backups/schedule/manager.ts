@@ -1,6 +1,6 @@
 /**
  * Manages scheduled backups on one member. It makes a backup when the leader requests one, and runs the schedule while this member is the leader.
- * Members send each other requests as numbers from ORDERS. An older member ignores numbers that it does not know, and the leader tries another
+ * Members send each other requests as numbers from ORDERS. A member ignores numbers that it does not know, and the leader tries another
  * member.
  */
 

@@ -14,16 +14,14 @@ export interface ListedBackup {
 	readonly revision: number;
 	readonly clusterId: string;
 	readonly isEncrypted: boolean;
-	/** True if a restore rolled back writes that this backup contains. Absent in responses from older members, which do not track restores. */
-	readonly isAbandoned?: boolean;
-	/** The backup's history: the time of the last restore before the backup, or 0 if there was none. Absent in responses from older members. */
-	readonly restoredAt?: number;
+	/** True if a restore rolled back writes that this backup contains. */
+	readonly isAbandoned: boolean;
+	/** The backup's history: the time of the last restore before the backup, or 0 if there was none. */
+	readonly restoredAt: number;
 }
 
-export type PlacedBackup = Required<ListedBackup>;
-
 /** Returns the backups in `folder`, oldest first within each cluster. `raw` is the target without the encryption layer. */
-export async function readBackups(raw: BackupTarget, folder: string, restores: readonly RecordedRestore[]): Promise<readonly PlacedBackup[]> {
+export async function readBackups(raw: BackupTarget, folder: string, restores: readonly RecordedRestore[]): Promise<readonly ListedBackup[]> {
 	const backups = (await raw.list(folder)).flatMap(({ name, bytes }) => {
 		const read = readName(unencryptedName(name));
 		return read === null
@@ -42,7 +40,7 @@ export async function readBackups(raw: BackupTarget, folder: string, restores: r
 }
 
 /** A member that lacks the cluster's key must not write the data to the target in plaintext. `backups` are those of one cluster, oldest first. */
-export function missingKeyError(backups: readonly PlacedBackup[], keyFile: string): TargetError | null {
+export function missingKeyError(backups: readonly ListedBackup[], keyFile: string): TargetError | null {
 	const newest = backups.at(-1);
 	if (keyFile !== '' || newest?.isEncrypted !== true) {
 		return null;

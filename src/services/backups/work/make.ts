@@ -22,7 +22,7 @@ import { TargetError } from '../targets/error.ts';
 import { type OpenedTarget, openTarget } from '../targets/open.ts';
 import { folderOf, writeName } from './backup-name.ts';
 import { fetchBackup } from './fetch.ts';
-import { type Dated, lastDatedOf, missingKeyError, type PlacedBackup, readBackups } from './listing.ts';
+import { type Dated, type ListedBackup, lastDatedOf, missingKeyError, readBackups } from './listing.ts';
 import { BackupTracker, type ReportBackup } from './progress.ts';
 import { expiredAfterRestores } from './retention.ts';
 import { createThrottle, type Pause, withPauses } from './throttle.ts';
@@ -51,8 +51,8 @@ export interface MadeBackup {
 	readonly isRestored: boolean;
 	/** How long the backup took. */
 	readonly milliseconds: number;
-	/** The cluster's backup with the latest date. Absent in responses from older members. */
-	readonly lastDated?: Dated | null;
+	/** The cluster's backup with the latest date. */
+	readonly lastDated: Dated | null;
 }
 
 /** Free space needed, as a multiple of the backup's size. A test restore needs space for a second store as well as the backup file. */
@@ -99,13 +99,13 @@ export async function makeBackup(job: MakeJob, { now, monotonic }: Clocks = SYST
 /** Returns the date for a backup's name, in whole seconds. It is the start time, unless the order of the backups requires a later date. */
 function dateOf(
 	{ time, revision }: { readonly time: number; readonly revision: number },
-	backups: readonly PlacedBackup[],
+	backups: readonly ListedBackup[],
 	restores: readonly RecordedRestore[],
 ): number {
 	// v2 keys, leases and users change without a new revision, so only the date can order backups with the same revision.
 	const history = lastRestoreAt(restores);
 	const previous = backups.findLast((backup) => backup.restoredAt === history && backup.revision === revision);
-	// Older versions, and the restores that they recorded, assign a backup to a history by its date.
+	// A restore record without `earlier` assigns a backup to a history by its date.
 	const restoredAt = lastRestoreAt(restores.filter(({ at, earlier }) => earlier === undefined || !isInFuture(at, time)));
 	return 1_000 * Math.max(Math.floor(time / 1_000), Math.ceil(restoredAt / 1_000), (previous?.at ?? 0) / 1_000 + 1);
 }
@@ -192,9 +192,9 @@ interface Pruning {
 }
 
 /** Removes this cluster's expired backups, including unencrypted ones made before a key was configured. Returns the remaining backups. */
-async function prune({ settings, clusterId }: MakeJob, { raw }: OpenedTarget, { restores, now, made }: Pruning): Promise<readonly PlacedBackup[]> {
+async function prune({ settings, clusterId }: MakeJob, { raw }: OpenedTarget, { restores, now, made }: Pruning): Promise<readonly ListedBackup[]> {
 	const backups = await readBackups(raw, folderOf(clusterId), restores);
-	// After a rollback under an older leader, the backup that was made last does not have the highest revision.
+	// After a rollback under a leader of 0.9.0, the backup that was made last does not have the highest revision.
 	const spared = made ?? unencryptedName(lastDatedOf(backups)?.name ?? '');
 	const expired = new Set(expiredAfterRestores(backups, settings, now).filter(({ name }) => unencryptedName(name) !== spared));
 	for (const { name } of expired) {

@@ -17,7 +17,7 @@ import { TargetError } from '../targets/error.ts';
 import { openTarget } from '../targets/open.ts';
 import { folderOf, readName, SNAPSHOTS } from './backup-name.ts';
 import { fetchBackup } from './fetch.ts';
-import { type ListedBackup, lastDatedOf, type PlacedBackup, readBackups } from './listing.ts';
+import { type ListedBackup, lastDatedOf, readBackups } from './listing.ts';
 import { checkFreeSpace, verify } from './make.ts';
 import { NO_PAUSE } from './throttle.ts';
 
@@ -95,9 +95,9 @@ async function choose(where: TargetSource, wanted: string) {
 interface Choice {
 	readonly location: string;
 	/** Oldest first. */
-	readonly backups: readonly PlacedBackup[];
+	readonly backups: readonly ListedBackup[];
 	/** The encrypted backups if a key is configured, and otherwise the unencrypted ones. */
-	readonly readable: readonly PlacedBackup[];
+	readonly readable: readonly ListedBackup[];
 }
 
 /** Returns null if there is no readable backup. Throws if the choice is ambiguous, or if the newest backup is not readable. */
@@ -128,7 +128,7 @@ function selectLatest({ location, backups, readable }: Choice): ChosenBackup | n
 }
 
 /** Names the newest backup of the cluster that was restored last. It is only a hint, because a rehearsal leaves the same record as a real restore. */
-function successorHint(backups: readonly PlacedBackup[]): string {
+function successorHint(backups: readonly ListedBackup[]): string {
 	const last = backups.toSorted(byState).at(-1);
 	if (last === undefined || last.restoredAt === 0) {
 		return '';
@@ -152,7 +152,7 @@ function selectByName(wanted: string, { readable }: Choice): ChosenBackup | null
 }
 
 /** The encryption layer takes names without the .age suffix. */
-function withoutSuffix(backup: PlacedBackup): PlacedBackup {
+function withoutSuffix(backup: ListedBackup): ListedBackup {
 	return { ...backup, name: unencryptedName(backup.name) };
 }
 

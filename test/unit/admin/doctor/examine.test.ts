@@ -17,7 +17,7 @@ async function unseenBecause(problem: string): Promise<readonly string[]> {
 	const { unseen } = await examineCluster({
 		events: async function* () {
 			for (;;) {
-				yield { members: [member], alerts: [], causes: [] } as unknown as ClusterEvent;
+				yield { members: [member], alerts: [], notices: [], causes: [] } as unknown as ClusterEvent;
 			}
 		},
 		page: () => Promise.reject(new Error(problem)),
@@ -41,7 +41,7 @@ test("doctor: cluster: a member's delayed first report is awaited only while som
 			events: async function* () {
 				for (count = 1; ; count++) {
 					const delayed = count < 5 ? { id: '2', isStale: true, state: null } : { ...reporting, id: '2' };
-					yield { members: [reporting, delayed], alerts: [], causes: [] } as unknown as ClusterEvent;
+					yield { members: [reporting, delayed], alerts: [], notices: [], causes: [] } as unknown as ClusterEvent;
 				}
 			},
 		});
@@ -55,12 +55,12 @@ test('doctor: cluster: the first report of the member that sends the events is a
 		events: async function* () {
 			const own = { id: '1', isSelf: true, isStale: true, ageMs: 0, state: null };
 			for (let count = 1; ; count++) {
-				const members = [count < 5 ? own : { ...own, isStale: false, state: { version: '0.2.0', metrics: [], links: [] } }];
-				yield { members, alerts: [], causes: [] };
+				const members = [count < 5 ? own : { ...own, isStale: false, state: { version: '0.9.0', metrics: [], links: [] } }];
+				yield { members, alerts: [], notices: [], causes: [] };
 			}
 		},
 	});
-	assert.equal(state.members[0].state?.version, '0.2.0');
+	assert.equal(state.members[0].state?.version, '0.9.0');
 });
 
 test('doctor: cluster: failed requests are a notice, and failed proposals are a finding', async () => {

@@ -32,6 +32,7 @@ function viewOf(self: string, { isCut }: Network): ClusterEvent {
 			revision: 5,
 			links,
 			progress: [],
+			disk: { roomBytes: null, isShort: false, isStalled: false },
 			alarms: [],
 			elections: [],
 			metrics: [],
@@ -40,7 +41,12 @@ function viewOf(self: string, { isCut }: Network): ClusterEvent {
 		const urls = { peerUrls: [`http://${id}.test:2380`], clientUrls: [urlOf(id)] };
 		return { id, name: id, ...urls, learner: false, isSelf: id === self, isStale, state: isStale ? null : state } as unknown as MemberRow;
 	});
-	return { members, alerts: findAlerts({ members, causes: [], floods: [], scrapes: new Map(), now: 0 }), causes: [] } as unknown as ClusterEvent;
+	return {
+		members,
+		alerts: findAlerts({ members, causes: [], floods: [], scrapes: new Map(), now: 0 }),
+		notices: [],
+		causes: [],
+	} as unknown as ClusterEvent;
 }
 
 function examine(network: Network) {
@@ -66,6 +72,7 @@ function examine(network: Network) {
 					flushes: true,
 					machine,
 					certificates: [],
+					security: { client: null, peer: null, tokenKey: null },
 					cpuWaitMs: network.cpuWaitMs,
 				}),
 			};

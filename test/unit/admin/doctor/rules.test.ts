@@ -1,7 +1,7 @@
 /** Tests the doctor rules for conditions that cannot be set up on one machine. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { alertToFinding, judgeAddresses, judgeDifferences } from '../../../../src/admin/doctor/cluster/rules.ts';
+import { alertToFinding, judgeAddresses } from '../../../../src/admin/doctor/cluster/rules.ts';
 import { exitCodeOf } from '../../../../src/admin/doctor/finding.ts';
 import { diagnosisLines } from '../../../../src/admin/doctor/format.ts';
 import type { MachineFacts } from '../../../../src/admin/doctor/member/facts.ts';
@@ -21,6 +21,7 @@ function memberOf(name: string, more: object = {}) {
 		lastIndex: 20_000,
 		links,
 		progress: [],
+		disk: { roomBytes: null, isShort: false, isStalled: false },
 		alarms: [],
 		elections: [],
 		...more,
@@ -95,12 +96,4 @@ test('doctor: rules: reports that every voter has priority 0, whatever the prior
 		return judged(...members.map(({ id }) => ({ ...memberOf(id, { placement: { members } }), learner: id === 'm4' })));
 	};
 	assert.deepEqual([found([0, 0, 0, 50]), found([0, 1, 0, 50])], [['warning prioritiesZero'], []]);
-});
-
-test('doctor: rules: a member that does not report --leader-placement counts as off', () => {
-	const found = (value: string): readonly string[] => {
-		const reports = [{ 'leader-placement': value }, {}].map((options) => ({ facts: { name: 'm', now: 0, options }, sentAt: 0, receivedAt: 0 }));
-		return [...judgeDifferences(reports as never)].map(({ what }) => what);
-	};
-	assert.deepEqual([found('auto'), found('off')], [['--leader-placement differs between members'], []]);
 });

@@ -4,7 +4,7 @@ import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { judgeDifferences } from '../../../../src/admin/doctor/cluster/rules.ts';
-import { judgeSecurity, uncheckedSecurity } from '../../../../src/admin/doctor/cluster/security.ts';
+import { judgeSecurity } from '../../../../src/admin/doctor/cluster/security.ts';
 import { collectFacts } from '../../../../src/admin/doctor/member/collect.ts';
 import type { MemberFacts } from '../../../../src/admin/doctor/member/facts.ts';
 import { judgeTlsFiles } from '../../../../src/admin/doctor/member/rules.ts';
@@ -89,12 +89,4 @@ test("doctor: security: reports a corrupt revocation list, and one that revokes 
 	};
 	assert.deepEqual(await found(damaged), ['critical tlsFilesUnusable m']);
 	assert.deepEqual(await found(await listOf('own.pem', own)), ['critical certificateRevoked m']);
-});
-
-test('doctor: security: a member that does not report its revocation lists is listed as unchecked', async () => {
-	const { security: _, ...older } = await factsOf('m2', {});
-	assert.deepEqual(
-		uncheckedSecurity([await factsOf('m1', {}), older]).map(({ where }) => where),
-		['m2'],
-	);
 });

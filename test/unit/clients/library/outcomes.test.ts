@@ -40,8 +40,7 @@ async function serve(t: TestContext, first: OutgoingHttpHeaders | null): Promise
 
 const AFTER_EXECUTION = {
 	'this release': failure(CODES.response_too_large.grpc, CODES.response_too_large.text),
-	'release 2b6cf482': failure(8, 'etcdserver: the request was executed, but its response is too large; request fewer key-values at a time'),
-	'release c930bd53': failure(8, 'etcdserver: the request was executed, but its response is larger than 2 GiB'),
+	'a release with another text': failure(8, 'etcdserver: the request was executed, but its response is larger than 2 GiB'),
 	etcd: failure(8, 'trying to send message larger than max (2200000000 vs. 2147483647)'),
 	'a load balancer': { ':status': 504 },
 };

@@ -20,10 +20,10 @@ function placement(more: Partial<Placement> = {}, ofB: Partial<PlacedMember> = {
 	return { leader: 'a', isAutomatic: false, holdSeconds: 0, isIdle: false, recommendation: null, members, ...more };
 }
 
-/** "a" is the leader, and "b" serves the page. A member without a view runs an earlier release. */
+/** "a" is the leader, and "b" serves the page. */
 function cluster(views: Readonly<Record<string, Placement>>, down = ''): ClusterState {
 	const members = ['a', 'b', 'c'].map((id) => {
-		const state = { role: id === 'a' ? 'leader' : 'follower', term: 1, leader: 'a', ...(id in views ? { placement: views[id] } : {}) };
+		const state = { role: id === 'a' ? 'leader' : 'follower', term: 1, leader: 'a', placement: views[id] ?? null };
 		return { id, name: `m${id}`, clientUrls: [], isSelf: id === 'b', isStale: id === down, state };
 	});
 	return { members } as unknown as ClusterState;
@@ -48,12 +48,6 @@ test('dashboard: placement: both directions show the lower RTT of the pair', () 
 	assert.deepEqual(rtts, [{ b: 7, c: 5 }, { a: 7 }, { a: 5 }]);
 });
 
-test('dashboard: placement: a member of an earlier release is not mistaken for one that is down', () => {
-	const members = [member('a'), member('b', { condition: 'unknown' }), member('c', { condition: 'unknown' })];
-	const conditions = placementOf(cluster({ a: placement({ members }) }, 'c'))?.members.map(({ condition }) => condition);
-	assert.deepEqual(conditions, ['ready', 'earlier_release', 'unknown']);
-});
-
 test('dashboard: placement: the note names the assumption for an idle cluster', () => {
 	assert.match(predictionNote(placement({ isIdle: true })), /idle, so every voter is assumed/);
 });
@@ -73,7 +67,6 @@ const EXPLANATIONS: readonly (readonly [string, Placement, RegExp])[] = [
 	['a move whose gain rounding hides', placement(FASTER, { predictedMilliseconds: 59.8 }), /latency is slightly below the current 60 ms/],
 	['a sole voter', placement({ members: [member('a'), member('b', { isLearner: true, priority: 80 })] }), /only voter/],
 	['a missing leader', placement({ leader: null }), /^No recommendation.*no leader/],
-	['a leader of an earlier release', placement({ leader: 'b' }, { condition: 'earlier_release' }), /^No recommendation.*earlier release/],
 ];
 
 for (const [title, shown, expected] of EXPLANATIONS) {

@@ -19,7 +19,8 @@ function stateOf(id: string, dead: string | null): MemberState {
 		silentMs: other === dead ? 30_000 : 1,
 		hour: HOUR,
 	}));
-	const lists = { links, progress: [], elections: [], alarms: [], metrics: [] };
+	const disk = { roomBytes: null, isShort: false, isStalled: false };
+	const lists = { disk, callers: [], links, progress: [], elections: [], alarms: [], metrics: [] };
 	return { id, role: id === 'c' ? 'leader' : 'follower', term: 1, leader: 'c', ...lists } as unknown as MemberState;
 }
 

@@ -5,20 +5,22 @@ import { Floods } from '../../../../src/server/dashboard/floods.ts';
 
 const HOT = { address: '10.0.0.9', perSecond: 900 };
 
-function row(callers: readonly CallerState[], busySeconds: number, pending = 0): MemberRow & { readonly state: MemberState } {
-	const metrics = [`quorate_thread_busy_seconds_total{thread="a+b"} ${busySeconds}`, `etcd_server_proposals_pending ${pending}`];
+function row(callers: readonly CallerState[], busy: number, pending = 0): MemberRow & { readonly state: MemberState } {
+	const metrics = [`etcd_server_proposals_pending ${pending}`];
 	const identity = { version: '', startedAt: 0, role: 'leader', term: 1, leader: 'a', learner: false, heartbeatMs: 100, electionMs: 1_000 } as const;
 	const counters = { lastIndex: 0, commit: 0, applied: 0, revision: 0, fileBytes: 0, usedBytes: 0, quotaBytes: 0 };
 	const lists = { alarms: [], links: [], progress: [], elections: [], slow: { minute: [], hour: [] }, callers, metrics };
-	const state = { id: 'a', ...identity, ...counters, ...lists };
+	const bottleneck = { threads: ['actors'], role: 'api', settings: [], cause: '', remedy: '' };
+	const load = { seconds: 5, threads: [{ name: 'actors', actors: [], waitingForCpu: 0, busy, working: busy }], bottleneck, isUndecided: false };
+	const state = { id: 'a', ...identity, ...counters, ...lists, load };
 	return { id: 'a', name: 'a', peerUrls: [], clientUrls: [], learner: false, isSelf: true, state, ageMs: 0, isStale: false };
 }
 
-/** Returns the flooding clients of a member whose utilization over two seconds was `busy`. */
+/** Returns the flooding clients of a member whose utilization is `busy`. */
 function find(callers: readonly CallerState[], busy: number, pending = 0): readonly string[] {
 	const floods = new Floods();
-	floods.record(row([], 10, pending).state, 0);
-	const now = row(callers, 10 + 2 * busy, pending);
+	floods.record(row([], 0, pending).state, 0);
+	const now = row(callers, busy, pending);
 	floods.record(now.state, 2_000);
 	return floods.find([now]).map(({ address }) => address);
 }
@@ -37,8 +39,8 @@ test('dashboard: floods: a high request rate alone is not a flood, nor is a busy
 test('dashboard: floods: a detected flood continues while the member is at least half busy', () => {
 	const floods = new Floods();
 	const counts = [0.95, 0.6, 0.3].map((busy, i) => {
-		floods.record(row([], 10).state, i * 10_000);
-		const now = row([HOT], 10 + 2 * busy);
+		floods.record(row([], 0).state, i * 10_000);
+		const now = row([HOT], busy);
 		floods.record(now.state, i * 10_000 + 2_000);
 		return floods.find([now]).length;
 	});
@@ -47,7 +49,7 @@ test('dashboard: floods: a detected flood continues while the member is at least
 
 test('dashboard: floods: pending writes are averaged over the samples', () => {
 	const floods = new Floods();
-	const rows = [200, 200, 0].map((pending) => row([HOT], 10, pending));
+	const rows = [200, 200, 0].map((pending) => row([HOT], 0, pending));
 	for (const [i, { state }] of rows.entries()) {
 		floods.record(state, i * 1_000);
 	}
@@ -60,7 +62,7 @@ test('dashboard: floods: pending writes are averaged over the samples', () => {
 test('dashboard: floods: pending writes are derived from their latency, even if every sample shows none', () => {
 	const floods = new Floods();
 	const waited = (seconds: number): MemberRow & { readonly state: MemberState } => {
-		const { state, ...member } = row([HOT], 10);
+		const { state, ...member } = row([HOT], 0);
 		const line = `grpc_server_handling_seconds_sum{grpc_type="unary",grpc_service="etcdserverpb.KV",grpc_method="Put"} ${seconds}`;
 		return { ...member, state: { ...state, metrics: [...state.metrics, line] } };
 	};
@@ -73,7 +75,7 @@ test('dashboard: floods: pending writes are derived from their latency, even if 
 	);
 });
 
-/** Returns the flooding clients of a member that reports the load of its only thread itself. */
+/** Returns the flooding clients of a member whose only thread has this load. */
 function findWithLoad(thread: { readonly busy: number; readonly working: number }, isBottleneck: boolean): readonly string[] {
 	const bottleneck = isBottleneck ? { threads: ['actors'], role: 'api', settings: [], cause: '', remedy: '' } : null;
 	const load = { seconds: 5, threads: [{ name: 'actors', actors: [], waitingForCpu: 0, ...thread }], bottleneck, isUndecided: false };

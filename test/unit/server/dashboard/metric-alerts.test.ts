@@ -10,7 +10,8 @@ const PUT = 'grpc_type="unary",grpc_service="etcdserverpb.KV",grpc_method="Put"'
 function cluster(state: Partial<MemberState> = {}): ClusterState {
 	const identity = { version: '', startedAt: 0, role: 'leader', term: 1, leader: 'a', learner: false, heartbeatMs: 100, electionMs: 1_000 } as const;
 	const counters = { lastIndex: 0, commit: 0, applied: 0, revision: 0, fileBytes: 100, usedBytes: 100, quotaBytes: 1_000 * MEBIBYTE };
-	const lists = { alarms: [], links: [], progress: [], elections: [], slow: { minute: [], hour: [] }, metrics: [] };
+	const disk = { roomBytes: null, isShort: false, isStalled: false };
+	const lists = { disk, alarms: [], links: [], progress: [], elections: [], slow: { minute: [], hour: [] }, metrics: [] };
 	const memberState: MemberState = { id: 'a', ...identity, ...counters, ...lists, ...state };
 	const member = { id: 'a', name: 'm1', peerUrls: [], clientUrls: [], learner: false, isSelf: true, state: memberState, ageMs: 0, isStale: false };
 	return { clusterId: 'c', at: 0, writes: false, members: [member], alerts: [], causes: [] };

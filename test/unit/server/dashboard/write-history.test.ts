@@ -60,7 +60,7 @@ test("dashboard: write history: every write is counted once, wherever a member's
 	}
 });
 
-test('dashboard: write history: a member of an earlier release is left out', () => {
+test('dashboard: write history: a member without known writes is left out', () => {
 	const reporters = [
 		{ id: 'a', history: [row('a', [null])] },
 		{ id: 'b', history: [{ id: 'a', hour: NO_RTTS, day: NO_RTTS }] },

@@ -7,7 +7,8 @@ import { quorateCtl } from '../../../../support/clients/quorate-ctl.ts';
 
 async function statusOf(t: TestContext, changes: object) {
 	const newest = { name: 'newest', at: 1, bytes: 1, revision: 1 };
-	const state = { place: '/backups', intervalMs: 1_000, newest, ageFrom: 1, isOverdue: false, restoredAt: 0, making: '', problem: null, ...changes };
+	const age = { ageFrom: 1, ageMs: 1, isOverdue: false, futureBackup: '' };
+	const state = { place: '/backups', intervalMs: 1_000, newest, ...age, restoredAt: 0, making: '', problem: null, ...changes };
 	const server = createServer((_, response) => void response.end(JSON.stringify(state))).listen(0, '127.0.0.1');
 	await once(server, 'listening');
 	t.after(() => server.close().closeAllConnections());

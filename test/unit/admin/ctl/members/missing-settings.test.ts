@@ -25,11 +25,6 @@ test('ctl: missing settings: a missing certificate and a URL without TLS are lis
 	assert.match(peer ?? '', /^--peer-cert-file and --peer-key-file/);
 });
 
-test('ctl: missing settings: unknown settings are reported, for members of 0.1.0 and if no member responds', () => {
-	const older = member({ security: undefined, localOptions: undefined, options: { 'auth-token': 'jwt' } });
-	assert.match(
-		missingSettingsOf([older], SECURE).join('\n'),
-		/^--auth-token jwt.*\nthese settings, if set on m1, whose older version .*--client-crl-file/,
-	);
+test('ctl: missing settings: unknown settings are reported if no member responds', () => {
 	assert.match(missingSettingsOf([], SECURE).join(), /could not read the other members' settings/);
 });

@@ -1,22 +1,10 @@
-/** Gives `doctor` the dashboard's alerts, and merges them with the findings of its own checks. */
-import type { ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
+/** Merges the dashboard's alerts with the findings of the checks of `doctor`. */
 import { inOrder } from '../../../server/dashboard/alert-order.ts';
-import { CLIENT_FLOOD, findAlerts } from '../../../server/dashboard/alerts.ts';
 import type { Finding } from '../finding.ts';
-import type { Reports } from './reports.ts';
 
 const LITTLE_DISK = 'littleDisk';
 /** A member's facts name the file, which its status report does not. */
 const DETAILED: ReadonlySet<string> = new Set(['tlsFilesUnusable', 'certificateExpires', LITTLE_DISK]);
-
-/** A member of a release before 0.9.0 has only some of the rules, so they are applied to its reports here. Only that member can detect a flood. */
-export function withCurrentAlerts({ state, samples: scrapes }: Reports): ClusterState {
-	if (state.notices !== undefined) {
-		return state;
-	}
-	const alerts = findAlerts({ members: state.members, causes: state.causes, floods: [], scrapes, now: state.at });
-	return { ...state, alerts: inOrder([...alerts, ...state.alerts.filter(({ name }) => name === CLIENT_FLOOD)]) };
-}
 
 /** Keeps the order of the dashboard. `own` are the findings of the checks that only `doctor` has. */
 export function mergeFindings(alerts: readonly Finding[], own: readonly Finding[]): readonly Finding[] {
