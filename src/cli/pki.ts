@@ -91,7 +91,7 @@ async function revoke({ directory, names }: Extract<PkiArguments, { kind: 'revok
 	const more = names.flatMap((name) =>
 		withFiles(() => {
 			const recorded = serialsOf(directory, name);
-			// Also read the certificate itself, because earlier versions of quorate did not record the serial numbers that they issued.
+			// Also read the certificate itself, because a directory may have certificates whose serial numbers were not recorded.
 			const readsCertificate = recorded.length === 0 || existsSync(join(directory, `${name}.crt`));
 			return readsCertificate ? [...recorded, serialOf(directory, name, authority)] : recorded;
 		}),

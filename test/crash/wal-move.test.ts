@@ -160,7 +160,7 @@ for (const [from, to] of [
 			for (const walDir of [to, from]) {
 				restore(root, image);
 				const local = join(root, 'data', 'journal');
-				// An earlier release would append to any WAL that it finds in journal/.
+				// A WAL in journal/ is the one in use, so later appends to it must survive.
 				const isLocal = fs.existsSync(join(local, 'segment-2-6'));
 				if (isLocal) {
 					fs.writeFileSync(join(local, 'segment-3-5'), 'third');

@@ -1,5 +1,5 @@
 /**
- * Presents every certificate shape in every role to quorate, to the latest etcd and to the release 6b736ae3. Each server starts once, with the CAs of
+ * Presents every certificate shape in every role to quorate and to the latest etcd. Each server starts once, with the CAs of
  * all shapes. The three members use the three layouts from Kubernetes' documentation.
  */
 import assert from 'node:assert/strict';
@@ -35,9 +35,7 @@ import { callTls } from '../support/clients/tls-caller.ts';
 import { buildEtcd, buildEtcdctl } from '../support/from-etcd/etcd-from-go.ts';
 import { type Command, clusterSpec, formatInitialCluster, Member, makeAddresses, quorateCommand } from '../support/members/member.ts';
 import { startProxy } from '../support/members/proxies.ts';
-import { releaseCommand } from '../support/members/releases.ts';
 import { securityFlags, toHttps } from '../support/members/secure-members.ts';
-import { installNode } from '../support/processes/node-versions.ts';
 import { cleanEnvironment, run } from '../support/processes/run.ts';
 import type { ServerProcess } from '../support/processes/server-process.ts';
 
@@ -216,30 +214,6 @@ test("certificates: etcd's peer port gives the results that the allow-list cases
 		}
 		await etcd.kill();
 	}
-});
-
-test('certificates: 6b736ae3 accepted every tolerated shape, and only revoked certificates are newly rejected', async () => {
-	// That release's verdicts depend on Node, so it runs on the version that it pinned.
-	const command = installNode('24.21.0');
-	const { args } = await releaseCommand('6b736ae3');
-	const [old] = await startMembers([shapeNamed('under a root CA: an ordinary leaf')], { command, args });
-	const client = await verdictsOfListener(old.clientUrl);
-	await old.kill();
-	const server = await verdictsOfCtl({ command, args: [...args.map((path) => path.replace(/main\.js$/, 'launcher.js')), 'ctl'] });
-	assert.deepEqual(
-		SHAPES.filter(({ kind }, i) => kind === 'tolerated' && !(client[i] && server[i])).map(({ name }) => name),
-		[],
-	);
-	const changes = [...unexpected(client, 'client', 'quorate'), ...unexpected(server, 'server', 'quorate')];
-	console.log(`figure: 6b736ae3 differs on ${new Set(changes).size} shapes`);
-	assert.deepEqual(
-		KUBERNETES_SHAPES.filter((name) => !changes.includes(`rejects ${name}`)),
-		[],
-	);
-	assert.deepEqual(
-		changes.filter((change) => change.startsWith('accepts')),
-		['accepts under a root CA: a revoked unneeded certificate', 'accepts under a root CA: a revoked CA'],
-	);
 });
 
 test('certificates: ctl', async () => {

@@ -16,7 +16,7 @@ const SELF = { pid: process.pid, name: 'trial', host: null };
 /** The lock is held until the process exits. */
 export async function makeTrialFolder(parent: string): Promise<string> {
 	for (const { path, isPidAlive } of ownFolders({ parent, prefix: PREFIX })) {
-		// A trial that is just starting has no lock yet, and one of release 0.7.0 never has.
+		// A trial that is just starting has no lock yet.
 		if (!(hasLockFile(path) ? await isLocked(path) : isPidAlive)) {
 			removeTrialFolder(path);
 		}

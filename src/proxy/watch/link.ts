@@ -202,7 +202,7 @@ export class WatchLink {
 			if (!signal.aborted) {
 				this.#events.broken(reason);
 				if (reason instanceof RpcError && isStaleLogin(reason.message)) {
-					// Members of 0.6.0 and earlier reject the whole stream. The proxy cannot renew the token, so every retry would fail too.
+					// A member may reject the whole stream. The proxy cannot renew the token, so every retry would fail too.
 					this.#events.refused([...this.sources.values()], reason.message);
 				}
 			}

@@ -1,8 +1,8 @@
 /**
  * Protects the cluster when this member's disk is nearly full or stalled. The guard transfers leadership to a voter with a healthy disk. It raises
  * the NOSPACE alarm once fewer than a quorum of voters have free space. It runs on one API worker of each member, and queries the other members only
- * while there is a problem. An unreachable member is assumed to have the free space that it last reported. A member that has never reported (for
- * example, one older than release 0.2.0) is assumed to have enough space.
+ * while there is a problem. An unreachable member is assumed to have the free space that it last reported. A member that has never reported is
+ * assumed to have enough space.
  */
 
 import type { Slot } from '../../base/brand.ts';
@@ -143,7 +143,7 @@ export class DiskGuard {
 		const { worker } = this.#ports;
 		const quorumFreeBytes = this.#quorumFreeBytes();
 		worker.publishQuorumFreeSpace(Number.isFinite(quorumFreeBytes) ? quorumFreeBytes : null);
-		// Raise the alarm only if the leader reports its disk state. Older leaders, which do not, would keep clearing it based on their own disk.
+		// The leader must commit the alarm, so it is raised only while the leader responds.
 		const leaderTakesPart = worker.leaderView.role === 'leader' || responded.has(worker.leaderView.leader);
 		if (worker.disk.isShort && quorumFreeBytes < SHORT_BELOW_BYTES && leaderTakesPart) {
 			this.#maybeRaise();

@@ -76,7 +76,7 @@ function readSmallGet(context: ServiceContext, view: ReadView, operation: RangeO
 		return null;
 	}
 	const kv = record === null || record.tombstone ? null : peekBodyAt(view, record.main, record.sub);
-	// The records of earlier releases do not have the value's size.
+	// A stored record may lack the value's size.
 	return kv !== null && kv.length > SMALL_MESSAGE_BYTES_MAX ? null : encodeFoundKey(context, { revision, kv });
 }
 

@@ -75,7 +75,7 @@ export async function compareHashes(session: Session, follower: Follower): Promi
 			each.kind === 'hash' && isComparable(each) && each.hash !== reference.hash ? [`${each.name} has ${each.hash}`] : [],
 		);
 		if (differing.length > 0 && migration().report.bumpRevision === undefined) {
-			// An earlier release loaded the snapshot and did not record `bumpRevision`, which affects the hash. Find it, and compare again.
+			// A stored report may lack `bumpRevision`, which affects the hash. Find it, and compare again.
 			await updateReport(session, { bumpRevision: await findBumpRevision(session) });
 			continue;
 		}

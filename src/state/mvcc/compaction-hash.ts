@@ -73,7 +73,7 @@ export class SweepHash {
 	readonly #previous: number;
 	#run: Run | null;
 
-	/** Computes no hash for this compaction if etcd or an older release has already deleted some records without hashing them. */
+	/** Computes no hash for this compaction if some records have already been deleted without being hashed, for example by etcd. */
 	constructor(view: ReadView, state: StoreState) {
 		const { kept, run } = readNumbers(view);
 		const known = run?.previous === state.sweptRevision ? run : beginRun(state.sweptRevision);

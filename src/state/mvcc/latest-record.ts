@@ -4,7 +4,7 @@
  *   flags u8 | depth u32 | create u48 | main u48 | sub u32 | version u48 | jump main u48 | jump sub u32 | lease u64 if flagged
  *   | value bytes u32 if flagged
  *
- * Older releases neither write nor read the value size. They can skip that field, because it comes last and the record's length is stored separately.
+ * A stored record may lack the value size, which comes last.
  */
 import { assert } from '../../base/assert.ts';
 import { getUint48, setUint48 } from '../../base/uint48.ts';
@@ -25,7 +25,7 @@ export interface LatestRecord {
 	readonly jumpMain: number;
 	readonly jumpSub: number;
 	readonly lease: bigint;
-	/** Size of the newest value, or UNKNOWN_BYTES if an older release wrote the record. */
+	/** Size of the newest value, or UNKNOWN_BYTES if the record has no size. */
 	readonly valueBytes: number;
 }
 

@@ -21,7 +21,7 @@ export interface ReadPosition {
  * Returns the key's newest record at or below `revision`, or null if the key did not exist at that revision. `revision` may be compacted, but
  * the sweep must not have passed it (isStillReadable). The search reads only records above `revision`. `changes` is as in `ReadPosition`.
  *
- * The search ends because each step moves to an older record. There is no fixed limit, since earlier releases wrote no jump pointers across compactions.
+ * The search ends because each step moves to an older record. There is no fixed limit, since stored records may lack jump pointers across compactions.
  */
 export function findVisible(view: ReadView, latest: LatestRecord, revision: number, changes = 0): RevisionPoint | null {
 	const isHidden = (main: number, sub: number): boolean => main > revision && (main > revision + 1 || sub >= changes);

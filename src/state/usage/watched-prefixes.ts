@@ -7,7 +7,7 @@
  *   meta: 'space'           -> the revision at which the counts are valid
  *   meta: 'space:' + prefix -> crc u32 | keys u48 | bytes u48
  *
- * An older release changes keys without updating that revision. If the revision is stale at startup, all prefixes are recounted.
+ * Stored data may have changes after that revision. If the revision is stale at startup, all prefixes are recounted.
  * A prefix with many keys is counted in batches, and its row is written after the last batch. If the store is reopened earlier, counting starts over.
  */
 import { assert } from '../../base/assert.ts';

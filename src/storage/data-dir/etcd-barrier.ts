@@ -1,6 +1,6 @@
 /**
  * Keeps etcd from starting on a quorate data directory, where it would serve an empty store. The barrier is a regular file named `member`. etcd needs
- * a directory of that name and exits if it cannot create one. Older quorate releases ignore the file.
+ * a directory of that name and exits if it cannot create one.
  *
  * After a takeover, `member` is etcd's own data, which a rollback needs. A file named `proxy` then keeps etcd from serving that stale data, because etcd
  * exits if it finds both names. Unlike a rename of `member`, this takes a single step, and works if a disk is mounted there.
@@ -53,7 +53,7 @@ export function createEtcdBarrier(directory: string): string | null {
 		if (found !== undefined) {
 			removeEmpty(path);
 		}
-		// Remove the stale takeover record. If it remained, release 0.1.0 would mistake the barrier for etcd's directory.
+		// The takeover record describes etcd's data, which is gone.
 		rmSync(join(directory, TAKEOVER_FILE), { force: true });
 		fsyncDirectory(directory);
 		withFile(path, 'wx', (descriptor) => writeFileSync(descriptor, TEXT));

@@ -60,7 +60,6 @@ export function writeJoined(directory: string, joined: Joined, files: Partial<Re
 			chmodSync(path, PRIVATE_FILE);
 		}
 	}
-	// Store absolute paths, because release 0.1.0 does not resolve them against the data directory.
 	writeChecksummedFile(directory, FILE, resolvePaths(directory, joined));
 }
 

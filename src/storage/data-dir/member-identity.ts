@@ -39,7 +39,7 @@ interface IdentityFile {
 	/** Checksum of the JSON text of `member`, with its fields in canonical order. */
 	readonly crc32: string;
 	readonly member: MemberIdentity;
-	/** Kept outside `member` and its checksum, so that older versions can read the file. */
+	/** Stored outside `member` and its checksum. */
 	readonly restoredState?: unknown;
 }
 

@@ -17,7 +17,6 @@ interface FirstStart {
 }
 
 const ETCD_DATABASE = join('snap', 'db');
-/** The ID is not in the identity file, because older releases drop unknown fields when they rewrite that file. */
 const RESTORE_ID_FILE = 'restore-id';
 const STATE_LINE = /^Restored from: (.+)$/m;
 const ID_LINE = /^Restore ID: (.+)$/m;
@@ -42,7 +41,7 @@ export function refuseMovedBarrier(directory: string, flag: string, identity: Me
 	}
 	const notedId = ID_LINE.exec(barrier)?.[1] ?? null;
 	const ownId = unlessMissing(() => readFileSync(join(directory, RESTORE_ID_FILE), 'utf8').trim());
-	// Releases before 0.5.1 wrote no ID.
+	// A restored directory may have no ID, in its barrier and in its data.
 	const isSameRestore = notedId === null && ownId === null ? restoredState === identity?.restoredState : notedId === ownId;
 	if (identity === null || !isSameRestore) {
 		const fact = `the file ${ETCD_FOLDER} comes from a restored directory (${restoredState}), but the restored data is not here`;
@@ -78,7 +77,7 @@ function describeMisplacedData(directory: string, otherFiles: readonly string[])
 		: null;
 }
 
-/** Warns of data without a barrier. That cannot be an error, because early releases wrote no barrier. */
+/** Warns of data without a barrier. That cannot be an error, because the first format of the directory has no barrier. */
 export function barrierWarnings(directory: string, flag: string, identity: MemberIdentity | null): readonly string[] {
 	// After a takeover, the operator is expected to delete etcd's folder.
 	if (identity !== null && !hasEtcdBarrier(directory) && !existsSync(join(directory, TAKEOVER_FILE))) {

@@ -17,7 +17,7 @@ export interface TakeoverRecord {
 }
 
 export const TAKEOVER_FILE = 'taken-over.json';
-/** Names etcd's --wal-dir. It is a separate file, because a new field would break the checksum of taken-over.json for earlier releases. */
+/** Names etcd's --wal-dir. It is a separate file, because a new field would break the checksum of existing taken-over.json files. */
 export const ETCD_WAL_RECORD = 'taken-over-wal.json';
 
 const FILE: ChecksummedFile<TakeoverRecord> = {

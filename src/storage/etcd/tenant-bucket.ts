@@ -1,6 +1,6 @@
 /**
  * Stores tenant limits in a snapshot file. etcd has no tenants, so the tenant records are copied unchanged into a quorate-specific bucket, which etcd
- * and older quorate releases ignore. Tenant usage is not stored: a member computes it when it opens the store.
+ * ignores. Tenant usage is not stored: a member computes it when it opens the store.
  */
 import type { ReadView, WriteView } from '../../base/engine.ts';
 import { TREE } from '../../base/store-trees.ts';

@@ -17,7 +17,7 @@ export interface PreviousRun {
 }
 
 const CLEAN_STOP = 'clean-stop';
-/** The file name is kept for compatibility with older releases. */
+/** The file name is part of the stored format. */
 const SCAN_NEEDED = 'sweep-owed';
 
 /** Removes the clean-stop marker, so that a later crash is detected. Must be called before anything in the directory is opened. */

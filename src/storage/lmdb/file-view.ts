@@ -142,7 +142,7 @@ export class LmdbFileView implements ReadView {
 	}
 }
 
-/** Stands in for a tree that is missing because an older quorate release wrote the file. */
+/** Stands in for a tree that did not exist when the file was written. */
 function emptyTree(name: string): TreeRecord {
 	return { name, flags: 0, depth: 0, branchPages: 0, leafPages: 0, overflowPages: 0, entries: 0, root: null };
 }

@@ -24,8 +24,8 @@ export interface WalRecord {
 	/** The stamp that is being written to the folder. Until it is recorded in `folder`, both stamps are valid. */
 	readonly nextStamp: string | null;
 	/**
-	 * True during a move from or to `journal/`. If `journal/` has segments then, they are the WAL, and `folder` is obsolete. Earlier releases do not
-	 * read this record, so the step that switches between the two must be one that they see too: a rename of `journal/`.
+	 * True during a move from or to `journal/`. If `journal/` has segments then, they are the WAL, and `folder` is obsolete. A rename of `journal/`
+	 * is the step that switches between the two.
 	 */
 	readonly isSwitching: boolean;
 	/** Folders to delete: an unfinished copy, or the source of a finished move. */
@@ -126,7 +126,7 @@ export function stampsOf({ folder, nextStamp }: WalRecord): readonly string[] {
 
 /**
  * The end of the stamps that are made for this data directory. It stays the same if the directory is renamed, but differs for a copy or a snapshot of
- * the volume. Stamps of earlier releases lack it.
+ * the volume. A stored stamp may lack it.
  */
 export function stampSuffixOf(dataDirectory: string): string {
 	// The creation time distinguishes a directory that has reused the inode of a deleted one.

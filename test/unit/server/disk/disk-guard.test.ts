@@ -12,8 +12,7 @@ import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 const HEALTHY: DiskState = { roomBytes: 2 ** 30, usableBytes: null, isSlow: false };
 const SHORT: DiskState = { roomBytes: -1, usableBytes: null, isSlow: false };
 const SLOW: DiskState = { ...HEALTHY, isSlow: true };
-/** A release that lacks the disk state RPC. */
-const OLD = null;
+const NO_RESPONSE = null;
 
 interface Situation {
 	readonly own: 'short' | 'hanging' | 'sound';
@@ -85,9 +84,9 @@ const CASES: readonly (readonly [string, Situation, moves: number[], raised: num
 	['two of five members that are short of space raise no alarm', { own: 'short', leader: 3, others: [SHORT, HEALTHY, HEALTHY, HEALTHY] }, [], 0],
 	['one of two members that is short of space raises the alarm', { own: 'short', leader: 2, others: [HEALTHY] }, [], 1],
 	['a single member that is short of space raises the alarm', { own: 'short', others: [] }, [], 1],
-	['members of an earlier release are assumed to have space', { own: 'short', others: [OLD, OLD] }, [2], 0],
-	['a member that reports a healthy disk is preferred to one of an earlier release', { own: 'short', others: [OLD, HEALTHY] }, [3], 0],
-	['no alarm is raised that a leader of an earlier release would clear', { own: 'short', leader: 2, others: [OLD, SHORT] }, [], 0],
+	['members that have never reported are assumed to have space', { own: 'short', others: [NO_RESPONSE, NO_RESPONSE] }, [2], 0],
+	['a member that reports a healthy disk is preferred to a silent one', { own: 'short', others: [NO_RESPONSE, HEALTHY] }, [3], 0],
+	['no alarm is raised while the leader does not respond', { own: 'short', leader: 2, others: [NO_RESPONSE, SHORT] }, [], 0],
 	['the successor is the member with the highest priority', { own: 'short', others: [HEALTHY, HEALTHY], preferred: 3 }, [3], 0],
 	['a high priority does not outweigh a bad disk', { own: 'hanging', others: [HEALTHY, SLOW], preferred: 3 }, [2], 0],
 	['a leader whose disk hangs transfers leadership to a member whose disk does not', { own: 'hanging', others: [SLOW, HEALTHY] }, [3], 0],
