@@ -1,7 +1,5 @@
 /** Validates the peer URLs of a member to add or update. The rules and error texts are etcd's, because v2 clients see them. */
 
-import { splitUrl } from '../../config/urls.ts';
-
 export type PeerUrls = { readonly ok: true; readonly urls: readonly string[] } | { readonly ok: false; readonly problem: string };
 
 const SCHEMES: readonly string[] = ['http:', 'https:'];
@@ -30,9 +28,9 @@ function problemOf(url: string): string | null {
 	if (match === null || !SCHEMES.includes(match[1] ?? '')) {
 		return `URL scheme must be http, https, unix, or unixs: ${url}`;
 	}
-	// Node's parser rejects a host name that ends in a number, such as `etcd.2`. Peers dial such a URL with splitUrl.
-	const canDial = URL.canParse(url) || splitUrl(`${match[1]}//${match[2]}`) !== null;
-	if (!/^(\[[0-9A-Fa-f:.]+\]|[^:@]+):\d{1,5}$/.test(match[2] ?? '') || !canDial) {
+	// Node's parser rejects a host name that ends in a number, such as `etcd.2`, so it gets a placeholder for the name.
+	const isParsable = URL.canParse(url.replace(/\/\/[\w.-]+:/, '//host:'));
+	if (!/^(\[[0-9A-Fa-f:.]+\]|[^:@]+):\d{1,5}$/.test(match[2] ?? '') || !isParsable) {
 		return `URL address does not have the form "host:port": ${url}`;
 	}
 	return match[3] === '' ? null : `URL must not contain a path: ${url}`;
