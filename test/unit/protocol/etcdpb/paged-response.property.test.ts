@@ -40,7 +40,7 @@ const txnOf = (success: readonly Operation[]): Operation => ({ kind: 'txn', comp
 const change = fc.oneof({ weight: 5, arbitrary: put }, deleteRange, txn);
 const readsItsWrites = fc.array(fc.oneof(change, range, fc.constant(ALL)), { maxLength: 8 }).map(txnOf);
 
-/** Makes the `latest` tree look as if an earlier release had written it. */
+/** Rewrites the `latest` tree in the format without value sizes. */
 function removeValueSizes(subject: Subject): void {
 	subject.write((view) => {
 		const records = [];

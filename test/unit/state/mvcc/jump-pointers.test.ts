@@ -62,7 +62,7 @@ function searchPinned({ hasFarJumps }: { readonly hasFarJumps: boolean }) {
 		subject.compact(revision);
 		subject.sweep(1_000, pinned);
 		if (!hasFarJumps) {
-			// Earlier releases omit the pointers as if the sweep had finished.
+			// Stored records may lack the pointers, as if the sweep had finished.
 			subject.write((_view, state) => Object.assign(state, { sweptRevision: revision }));
 		}
 	}
@@ -81,6 +81,6 @@ test('mvcc: jump pointers: a pinned revision is found in few steps after hundred
 	assert.ok(searchPinned({ hasFarJumps: true }) <= 4 * Math.log2(3_000));
 });
 
-test('mvcc: jump pointers: a pinned revision is found in the records of an earlier release, however many steps that takes', () => {
+test('mvcc: jump pointers: a pinned revision is found in records without jump pointers, however many steps that takes', () => {
 	assert.ok(searchPinned({ hasFarJumps: false }) > 1_000);
 });

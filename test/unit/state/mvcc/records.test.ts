@@ -78,7 +78,7 @@ test('mvcc: latest record: survives a round trip at any offset', () => {
 	);
 });
 
-test('mvcc: latest record: the value size follows all fields that older versions read, and uses a flag that they ignore', () => {
+test('mvcc: latest record: the value size follows all other fields, and has a flag of its own', () => {
 	const SIZED = 4;
 	const bytesOf = (record: LatestRecord): Uint8Array => {
 		const bytes = new Uint8Array(latestSize(record));

@@ -45,7 +45,7 @@ test('space: watched prefixes: counts match a full scan after every change and e
 	);
 });
 
-test('space: watched prefixes: writes by an older version are counted at startup', () => {
+test('space: watched prefixes: writes that did not update the counters are counted at startup', () => {
 	const store = new ChangedStore();
 	const before = new WatchedPrefixes(store.latest);
 	store.write((view, { revision }) => {

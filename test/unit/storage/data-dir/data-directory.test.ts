@@ -167,7 +167,7 @@ test('data directory: etcd: the barrier file is created as soon as there is an i
 	await directory.close();
 });
 
-test('data directory: etcd: a directory from an earlier release gets the barrier file when opened', async () => {
+test('data directory: etcd: a directory without the barrier file gets it when opened', async () => {
 	const path = freshPath();
 	await initialize(path);
 	rmSync(join(path, 'member'));
@@ -231,7 +231,7 @@ test('data directory: etcd: a directory that has lost the barrier file opens wit
 	assert.match(directory.warnings.join(), /starts with its existing data/);
 });
 
-test('data directory: etcd: a directory that an earlier release restored opens without a restore ID', async () => {
+test('data directory: etcd: a restored directory without a restore ID opens', async () => {
 	const path = freshPath();
 	const restored = await open(path);
 	restored.writeIdentity({ memberId: 'a1', clusterId: 'c1', name: 'm1', initialClusterToken: 'token', slot: 1, restoredState: 'a snapshot' });
