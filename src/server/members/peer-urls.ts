@@ -28,7 +28,9 @@ function problemOf(url: string): string | null {
 	if (match === null || !SCHEMES.includes(match[1] ?? '')) {
 		return `URL scheme must be http, https, unix, or unixs: ${url}`;
 	}
-	if (!/^(\[[0-9A-Fa-f:.]+\]|[^:@]+):\d{1,5}$/.test(match[2] ?? '') || !URL.canParse(url)) {
+	// Node's parser rejects a host name that ends in a number, such as `etcd.2`, so it gets a placeholder for the name.
+	const isParsable = URL.canParse(url.replace(/\/\/[\w.-]+:/, '//host:'));
+	if (!/^(\[[0-9A-Fa-f:.]+\]|[^:@]+):\d{1,5}$/.test(match[2] ?? '') || !isParsable) {
 		return `URL address does not have the form "host:port": ${url}`;
 	}
 	return match[3] === '' ? null : `URL must not contain a path: ${url}`;
