@@ -58,7 +58,7 @@ export const open: OpenActor<'api'> = async (thread) => {
 		describeBackups: (order, done) => done(features.backups?.manager?.respond(order) ?? ''),
 		...peers.actorPorts,
 	});
-	const workers = new WorkerGroup({ name: config.dataDir, worker: workerId, workers: config.apiLanes });
+	const workers = new WorkerGroup({ name: config.dataDir, worker: workerId, workers: config.apiWorkers });
 	const pools = openPools(thread, logger);
 	const closing = new AbortController();
 	const context = { ...thread, worker: actor.worker, workers, pools, readers, peers, logger, closed: closing.signal };
@@ -152,7 +152,7 @@ function actorOptions({ config, self, workerId, facts: { generation } }: ActorCo
 		leaderlessTicks: ticks(LEADERLESS_ELECTIONS * config.electionTimeout),
 		// With a tuned timeout, a member gives up on its leader earlier. Calls and watches that require a leader must not fail earlier for that.
 		leaderlessGraceTicks: config.tuning === 'auto' ? ticks(config.electionTimeout) : 0,
-		watchWorkerId: workerId % config.watchLanes,
+		watchWorkerId: workerId % config.watchWorkers,
 		requestsMax: config.laneRequestsMax,
 		bytesMax: proposedBytesMax(config),
 		tickMilliseconds: config.heartbeatInterval,

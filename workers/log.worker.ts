@@ -17,7 +17,7 @@ export const open: OpenActor<'log'> = async ({ config, outbox, executor, hasAllO
 	const logger = openJsonLogger(config.logLevel, 'log', config.logging);
 	const meter = new WalMeter();
 	const store = openWal(config.dataDir, randomInt(2 ** 32), executor, undefined, meter, logger);
-	const actorCounts = { raft: 1, store: 1, peer: 1, watch: config.watchLanes, api: config.apiLanes };
+	const actorCounts = { raft: 1, store: 1, peer: 1, watch: config.watchWorkers, api: config.apiWorkers };
 	const isShared = ROLES.some((role) => role !== 'log' && hasAllOf(role, actorCounts[role]));
 	const backgroundFsync = isShared ? { entriesMin: WAL_ASYNC_FSYNC_AT_ENTRIES, bytesMin: WAL_ASYNC_FSYNC_AT_BYTES } : null;
 	const actor = new LogActor({ sweepRecordsMax: LOG_SWEEP_RECORDS_MAX, backgroundFsync }, { outbox, store, logger, clock: processClock });

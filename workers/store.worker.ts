@@ -30,7 +30,7 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, ex
 	const logger = openJsonLogger(config.logLevel, 'store', config.logging);
 	const ports = { executor, now: () => performance.now(), logger, offload };
 	// An in-memory LMDB lock table lets other threads read while the disk hangs. It has no benefit if all API workers share the store's thread.
-	const locksInMemory = !hasAllOf('api', config.apiLanes);
+	const locksInMemory = !hasAllOf('api', config.apiWorkers);
 	const mapBytes = storeMapBytes(config.quotaBackendBytes);
 	const environment = openDaemonStore(config.dataDir, facts.isLogEmpty, ports, { mapBytes, defersCommits: true, locksInMemory });
 	void prefetch(join(environment.path, 'data.mdb'), PREFETCH_MEMORY_SHARE * memoryBytes());
@@ -41,8 +41,8 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, ex
 		{
 			selfId: self.memberId,
 			boot: self.boot,
-			apiWorkers: config.apiLanes,
-			watchWorkers: config.watchLanes,
+			apiWorkers: config.apiWorkers,
+			watchWorkers: config.watchWorkers,
 			tickMilliseconds: config.heartbeatInterval,
 			electionTicks: electionTicks(config),
 			snapshotCount: config.snapshotCount,

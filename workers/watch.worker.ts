@@ -21,7 +21,7 @@ const FRAGMENT_OVERHEAD_BYTES = 512 * 1_024;
 
 export const open: OpenActor<'watch'> = async ({ config, self, workerId, facts, outbox, runNow }) => {
 	const notifyStore: NotifyStore = (kind) => outbox.post('store', { kind, workerId });
-	const reportPin = (oldest: number): void => outbox.post('store', { kind: 'revision_pinned', workerId: config.apiLanes + workerId, oldest });
+	const reportPin = (oldest: number): void => outbox.post('store', { kind: 'revision_pinned', workerId: config.apiWorkers + workerId, oldest });
 	// Catch-up work for lagging watchers yields to socket I/O, so that a client can read one batch of events while the next is built.
 	const executor: Executor = { run: (slice) => fairQueue.add(() => runNow(slice)) };
 	const actor = new WatchActor(

@@ -1,6 +1,6 @@
 /**
  * All errors that a client can receive. Each has an internal code, etcd's exact text (clients match on it), a gRPC status and an outcome. Codes are
- * never reused. The exit codes of the process are in exit-codes.ts.
+ * never reused, so the retired code 136 stays reserved. The exit codes of the process are in exit-codes.ts.
  */
 import { assert } from './assert.ts';
 
@@ -159,13 +159,6 @@ export const CODES = {
 	/** The history that a streamed response needs is gone, or its user has lost a permission. */
 	response_lost: applied(170, 'the key-values of its response are no longer available'),
 	read_interrupted: own(171, GRPC.unavailable, 'etcdserver: the response could not be completed at its revision; try again', RETRYABLE),
-	/** Only earlier releases send this error. Clients still need its outcome. */
-	deletion_too_large: own(
-		136,
-		GRPC.resourceExhausted,
-		'etcdserver: the deletion does not fit in the memory of this member; delete fewer keys at a time, or omit prev_kv',
-		REFUSED,
-	),
 	over_memory_budget: own(
 		135,
 		GRPC.resourceExhausted,

@@ -22,7 +22,7 @@ import { cores, memoryBytes } from '../runtime/process-limits.ts';
 
 export interface ThreadPlan {
 	/** Overrides for the configuration. The connection limits are totals for the whole member. */
-	readonly resolved: Pick<Config, 'apiLanes' | 'laneConnectionsMax' | 'laneAddressConnectionsMax'>;
+	readonly resolved: Pick<Config, 'apiWorkers' | 'laneConnectionsMax' | 'laneAddressConnectionsMax'>;
 	/** Never `auto`. */
 	readonly placement: string;
 	readonly workers: WorkerCounts;
@@ -40,7 +40,7 @@ const GIBIBYTE = 2 ** 30;
 export function planThreads(config: Config, available: Machine = { cores: cores(), memoryBytes: memoryBytes() }): ThreadPlan {
 	const machine = { ...available, cores: Math.min(available.cores, config.cores || Number.POSITIVE_INFINITY) };
 	const { reason, ...resolved } = resolveApiWorkers(config, machine);
-	const workers = { api: resolved.apiLanes, watch: config.watchLanes };
+	const workers = { api: resolved.apiWorkers, watch: config.watchWorkers };
 	const result = makePlacement({ placement: config.placement, workers, machine });
 	if (!result.ok) {
 		throw new FatalError('bad_config', `--placement: ${result.rule}`);
@@ -99,14 +99,14 @@ function threadsOf({ placement, groups }: ThreadPlan): readonly (readonly [name:
 
 /** If --api-workers is given, the connection limits apply per worker. Otherwise they apply to the whole member. */
 function resolveApiWorkers(config: Config, machine: Machine): ThreadPlan['resolved'] & { readonly reason: string | null } {
-	const { apiLanes, placement, listenClientUrls, laneConnectionsMax, laneAddressConnectionsMax } = config;
-	if (apiLanes > 0) {
-		const limits = { laneConnectionsMax: apiLanes * laneConnectionsMax, laneAddressConnectionsMax: apiLanes * laneAddressConnectionsMax };
-		return { apiLanes, ...limits, reason: null };
+	const { apiWorkers, placement, listenClientUrls, laneConnectionsMax, laneAddressConnectionsMax } = config;
+	if (apiWorkers > 0) {
+		const limits = { laneConnectionsMax: apiWorkers * laneConnectionsMax, laneAddressConnectionsMax: apiWorkers * laneAddressConnectionsMax };
+		return { apiWorkers, ...limits, reason: null };
 	}
 	const chosen = listenClientUrls.some(isSharedByWorkers)
-		? { apiLanes: defaultApiWorkers(placement, machine), reason: apiWorkersReason(placement, machine) }
-		: { apiLanes: 1, reason: 'workers can share only a fixed TCP port, on Linux' };
+		? { apiWorkers: defaultApiWorkers(placement, machine), reason: apiWorkersReason(placement, machine) }
+		: { apiWorkers: 1, reason: 'workers can share only a fixed TCP port, on Linux' };
 	return { ...chosen, laneConnectionsMax, laneAddressConnectionsMax };
 }
 

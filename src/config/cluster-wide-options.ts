@@ -10,7 +10,6 @@ export function clusterWideOptions(config: Config): Readonly<Record<string, stri
 	return {
 		tuning,
 		...(tuning === 'off' || tuning === 'auto' ? times : {}),
-		// Left out by default, because a member of an earlier release does not know the option.
 		...(config.leaderPlacement === 'auto' ? { 'leader-placement': 'auto' } : {}),
 		'initial-cluster-token': config.initialClusterToken,
 		...compactionOf(config.autoCompaction),

@@ -52,13 +52,9 @@ const WITH_FIELD = [
 	'dashboard-writes',
 ] as const satisfies readonly OptionName[];
 
-/** These fields are named after the option's older name. */
-const OLDER_FIELDS = { 'api-workers': 'apiLanes', 'watch-workers': 'watchLanes' } as const;
-
 type CamelCase<Name extends string> = Name extends `${infer Head}-${infer Tail}` ? `${Head}${Capitalize<CamelCase<Tail>>}` : Name;
-type FieldOf<Name extends string> = Name extends keyof typeof OLDER_FIELDS ? (typeof OLDER_FIELDS)[Name] : CamelCase<Name>;
 type NameWithField = keyof Merged<(typeof GROUPS_WITH_FIELDS)[number]> | (typeof WITH_FIELD)[number];
-type Fields = { readonly [Name in NameWithField as FieldOf<Name>]: Values[Name] };
+type Fields = { readonly [Name in NameWithField as CamelCase<Name>]: Values[Name] };
 
 export interface Config extends Fields {
 	/** How the founding members are found if initialCluster does not list them. Used only on an empty data directory. */
@@ -82,8 +78,7 @@ export interface Config extends Fields {
 }
 
 export function fieldsOf(values: Values): Fields {
-	const older: Readonly<Record<string, string>> = OLDER_FIELDS;
-	const fieldOf = (name: string): string => older[name] ?? name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+	const fieldOf = (name: string): string => name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
 	const names = [...GROUPS_WITH_FIELDS.flatMap(Object.keys), ...WITH_FIELD] as readonly NameWithField[];
 	return Object.fromEntries(names.map((name) => [fieldOf(name), values[name]])) as unknown as Fields;
 }

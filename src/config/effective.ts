@@ -3,7 +3,7 @@
 import { showDuration } from '../base/duration.ts';
 import type { Config } from './config.ts';
 import type { Configured } from './load.ts';
-import { OPTION_NAMES, type OptionName, optionSpec, RENAMED } from './options/table.ts';
+import { OPTION_NAMES, type OptionName, optionSpec } from './options/table.ts';
 import type { Setting } from './setting.ts';
 import { isListIgnored } from './sources/restart.ts';
 import { readValues } from './values.ts';
@@ -22,10 +22,7 @@ export function effectiveText({ config, settings, warnings }: Configured): strin
 		const source = setting === undefined || isComputed ? 'default' : setting.label;
 		// The Config has a list of one member in the place of an ignored list. A member that was started with that would found a new cluster.
 		const value = name === 'initial-cluster' && warnings.some(isListIgnored) ? quoted(setting?.text ?? '') : shown(name, setting, config);
-		// Scripts read and edit the key that earlier releases printed. A second line with the current name would override their edit.
-		const [older] = olderNames(name);
-		const line = `${`${older ?? name}: ${value}`.padEnd(SOURCE_COLUMN - 1)} # ${source}\n`;
-		return older === undefined ? line : `## ${name}, under its older name:\n${line}`;
+		return `${`${name}: ${value}`.padEnd(SOURCE_COLUMN - 1)} # ${source}\n`;
 	});
 	return `${lines.join('')}${warnings.map((warning) => `# ${warning}\n`).join('')}`;
 }
@@ -36,7 +33,7 @@ export function effectiveFields({ config, settings }: Pick<Configured, 'config' 
 	if (!read.ok) {
 		return {};
 	}
-	const fields = Object.fromEntries(
+	return Object.fromEntries(
 		NAMES.map((name) => {
 			const spec = optionSpec(name);
 			const value = read.value[name];
@@ -59,11 +56,6 @@ export function effectiveFields({ config, settings }: Pick<Configured, 'config' 
 			return [name, isTime ? showDuration(Number(value)) : typeof value === 'string' ? withoutSecrets(name, value) : value];
 		}),
 	);
-	return { ...fields, ...Object.fromEntries(Object.entries(RENAMED).map(([older, name]) => [older, fields[name]])) };
-}
-
-function olderNames(name: OptionName): readonly string[] {
-	return Object.entries(RENAMED).flatMap(([older, current]) => (current === name ? [older] : []));
 }
 
 function withoutSecrets(name: OptionName, text: string): string {

@@ -26,8 +26,8 @@ export interface MemoryBudget {
 }
 
 export interface Consumers {
-	readonly apiLanes: number;
-	readonly watchLanes: number;
+	readonly apiWorkers: number;
+	readonly watchWorkers: number;
 	readonly maxRequestBytes: number;
 }
 
@@ -58,17 +58,17 @@ export function budgetWarnings(values: Readonly<Record<'memory-budget' | 'max-re
 }
 
 /** Returns the bytes that one API worker may have proposed. Only a value above the default lifts the limit on all workers together. */
-export function proposedBytesMax({ laneBytesMax, apiLanes }: { readonly laneBytesMax: number; readonly apiLanes: number }): number {
-	const share = Math.ceil((PROPOSED_BYTES_MAX / apiLanes) * Math.max(1, laneBytesMax / WORKER_BYTES_MAX));
+export function proposedBytesMax({ laneBytesMax, apiWorkers }: { readonly laneBytesMax: number; readonly apiWorkers: number }): number {
+	const share = Math.ceil((PROPOSED_BYTES_MAX / apiWorkers) * Math.max(1, laneBytesMax / WORKER_BYTES_MAX));
 	return Math.min(laneBytesMax, share, PROPOSED_BYTES_MAX);
 }
 
-export function divideMemory(memoryBytes: number, { apiLanes, watchLanes, maxRequestBytes }: Consumers): MemoryBudget {
+export function divideMemory(memoryBytes: number, { apiWorkers, watchWorkers, maxRequestBytes }: Consumers): MemoryBudget {
 	const share = (divisor: number, bytesMax: number): number =>
 		Math.min(bytesMax, Math.max(BYTES_MIN, 2 * maxRequestBytes, Math.floor((memoryBytes - RESERVED_BYTES) / divisor)));
 	return {
-		unread: share(32 * apiLanes, Number.MAX_SAFE_INTEGER),
-		events: share(32 * watchLanes, WATCH_UNACKED_BYTES_MAX),
+		unread: share(32 * apiWorkers, Number.MAX_SAFE_INTEGER),
+		events: share(32 * watchWorkers, WATCH_UNACKED_BYTES_MAX),
 		tail: share(64, TAIL_BYTES_MAX),
 		applying: Math.max(2 * APPLY_BYTES_MAX, share(32, APPLY_INFLIGHT_BYTES_MAX)),
 	};

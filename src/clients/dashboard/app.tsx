@@ -31,7 +31,7 @@ export function App() {
 	const live = useLive();
 	const route = useRoute();
 	const view = VIEWS.find(({ name }) => name === route.view)?.name ?? VIEWS[0].name;
-	const alerts = live.state === null ? [] : [...live.state.alerts, ...(live.state.notices ?? [])];
+	const alerts = live.state === null ? [] : [...live.state.alerts, ...live.state.notices];
 	useEffect(() => {
 		const pressed = (event: KeyboardEvent): void => {
 			const isTyping = event.target instanceof HTMLElement && /^(INPUT|TEXTAREA|SELECT)$/.test(event.target.tagName);

@@ -26,9 +26,6 @@ export function adviceOf(placement: Placement): Advice {
 		const why = `${reasonToMove(recommendation.reason, { leader, target })} ${nextStep(placement)}`;
 		return { kind: 'move', member: target.id, what: `Move the leader to ${target.name}`, why, command: commandOf({ leader, target }) };
 	}
-	if (leader.condition === 'earlier_release') {
-		return unknown(`The leader, ${leader.name}, runs an earlier release, which sends no measurements and does not move leadership automatically.`);
-	}
 	if (leader.predictedMilliseconds === null) {
 		return unknown(`The leader, ${leader.name}, has no measurements from a quorum.`);
 	}
@@ -94,7 +91,7 @@ function obstacleOf({ condition, probationSeconds }: PlacedMember): string | nul
 	if (condition === 'ready') {
 		return probationSeconds > 0 ? `is on probation for another ${showSeconds(probationSeconds)}` : null;
 	}
-	return condition === 'unknown' || condition === 'earlier_release' ? 'sends no measurements' : `is ${condition}`;
+	return condition === 'unknown' ? 'sends no measurements' : `is ${condition}`;
 }
 
 function compare({ leader, target }: Move): string {

@@ -1,15 +1,13 @@
 /** Prepares the RTT matrix and the predicted write latencies for the dashboard and for `quorate check latency`. */
 
 import { showAge, showRate, showRoughly } from '../../base/text/quantities.ts';
-import type { ClusterState, MemberRow, PlacementState } from '../../protocol/interfaces/dashboard-state.ts';
+import type { ClusterState, PlacementState } from '../../protocol/interfaces/dashboard-state.ts';
 import { titleOf } from './member-title.ts';
 import { leaderOf } from './stream-state.ts';
 
 type Reported = PlacementState['members'][number];
 
-export interface PlacedMember extends Omit<Reported, 'condition'> {
-	/** `earlier_release`: the member runs, but its release sends no placement reports. */
-	readonly condition: Reported['condition'] | 'earlier_release';
+export interface PlacedMember extends Reported {
 	readonly clientUrls: readonly string[];
 }
 
@@ -18,7 +16,7 @@ export interface Placement extends Omit<PlacementState, 'members'> {
 	readonly members: readonly PlacedMember[];
 }
 
-export const NO_REPORTS = 'No member reports the RTT matrix. Members of release 0.1.0 do not measure it.';
+export const NO_REPORTS = 'No member reports the RTT matrix.';
 export const RTT_NOTE = 'Network round trip only, with no disk write: the lowest of the last five probes in each direction.';
 const PREDICTION_NOTE = [
 	'RTT from the member that receives a write to the leader, plus the wait for the fastest quorum of fsyncs.',
@@ -31,7 +29,6 @@ const CONDITIONS: Readonly<Record<PlacedMember['condition'], string>> = {
 	unhealthy: 'unhealthy',
 	unreachable: 'unreachable',
 	unknown: 'no report',
-	earlier_release: 'earlier release',
 };
 
 /** Prefers the leader's view, because the leader decides on transfers. Returns null if no responding member has a view. */
@@ -50,14 +47,9 @@ export function placementOf(state: Pick<ClusterState, 'members'>): Placement | n
 			const rtt = Math.min(member.rttMilliseconds[other.id] ?? Infinity, other.rttMilliseconds[member.id] ?? Infinity);
 			return Number.isFinite(rtt) ? [[other.id, rtt] as const] : [];
 		});
-		const condition = isEarlierRelease(row) ? 'earlier_release' : member.condition;
-		return [{ ...member, name: titleOf(row), condition, clientUrls: row.clientUrls, rttMilliseconds: Object.fromEntries(rtts) }];
+		return [{ ...member, name: titleOf(row), clientUrls: row.clientUrls, rttMilliseconds: Object.fromEntries(rtts) }];
 	});
 	return { ...view, members };
-}
-
-function isEarlierRelease({ isStale, state }: MemberRow): boolean {
-	return !isStale && state !== null && state.placement === undefined;
 }
 
 /** Returns the labels of the matrix columns: the names if they fit into `charactersMax` together, and otherwise null to number the members. */
@@ -89,12 +81,10 @@ export function inputsOf({ fsyncMilliseconds, writesPerSecond, priority, isLearn
 
 /** Explains what the predictions include, and which measurements they lack. */
 export function predictionNote({ isIdle, members }: Placement): string {
-	const isEarlier = members.some(({ condition }) => condition === 'earlier_release');
 	const hasFsyncs = members.some(({ fsyncMilliseconds }) => fsyncMilliseconds !== null);
 	return [
 		PREDICTION_NOTE,
 		isIdle ? 'The cluster is idle, so every voter is assumed to receive the same share of writes.' : 'Weighted by where writes arrive now.',
 		hasFsyncs ? 'fsync is the median time from a WAL append to the end of its fsync, in the last second with writes.' : 'No fsync was timed yet.',
-		...(isEarlier ? ['Members of an earlier release send no measurements, so the predictions treat them as down.'] : []),
 	].join(' ');
 }

@@ -179,7 +179,7 @@ export class Supervisor {
 
 	#onServing(workerId: number): void {
 		this.#servingWorkers.add(workerId);
-		if (this.#servingWorkers.size === this.#options.config.apiLanes) {
+		if (this.#servingWorkers.size === this.#options.config.apiWorkers) {
 			this.#options.ready?.();
 		}
 	}

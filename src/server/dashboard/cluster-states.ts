@@ -196,14 +196,6 @@ export class ClusterStates {
 /** Validates a peer's report, because it arrives over the network. */
 function parse(json: string | null, id: string): MemberState | null {
 	const value = parseObject(json ?? '') as MemberState | null;
-	const lists = [
-		value?.links,
-		value?.progress,
-		value?.elections,
-		value?.alarms,
-		value?.metrics,
-		value?.callers ?? [],
-		value?.placement?.members ?? [],
-	];
-	return value?.id === id && lists.every((each) => Array.isArray(each)) ? value : null;
+	const lists = [value?.links, value?.progress, value?.elections, value?.alarms, value?.metrics, value?.callers, value?.placement?.members ?? []];
+	return value?.id === id && value.disk != null && lists.every((each) => Array.isArray(each)) ? value : null;
 }

@@ -41,8 +41,8 @@ export async function openWorkerDashboard(
 		v2AnonymousAccess: config.enableV2 && config.auth.v2AnonymousAccess,
 	};
 	const threadSettings = {
-		apiWorkers: config.apiLanes,
-		watchWorkers: config.watchLanes,
+		apiWorkers: config.apiWorkers,
+		watchWorkers: config.watchWorkers,
 		workersMax: workersMax(memoryBytes()),
 		sharesPorts: config.listenClientUrls.some(isSharedByWorkers),
 	};

@@ -44,7 +44,7 @@ export function openDiskGates(context: ApiContext): DiskGates {
 		reserve: ({ id, bytes }, done) => reserveAtLeader(context, { id: `${context.workerId}/${id}`, bytes }, done),
 		later,
 	});
-	return { deletions, forwarding: new WriteForwarding({ apiWorkers: config.apiLanes, isVoter: () => !worker.isLearner }, { voters, later }) };
+	return { deletions, forwarding: new WriteForwarding({ apiWorkers: config.apiWorkers, isVoter: () => !worker.isLearner }, { voters, later }) };
 }
 
 /** Must not be called before the store is open. */

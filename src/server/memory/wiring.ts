@@ -12,7 +12,7 @@ export function openPools({ config, workerId }: ActorContext<'api'>, logger: Log
 	const sizes = poolSizes(memoryBytes(), config);
 	const counters = processPoolCounters();
 	const open = (name: PoolName): SharedPool =>
-		new SharedPool({ name, bytesMax: sizes[name], worker: workerId, workers: config.apiLanes, counters: counters[name] }, { ...REAL_TIME, logger });
+		new SharedPool({ name, bytesMax: sizes[name], worker: workerId, workers: config.apiWorkers, counters: counters[name] }, { ...REAL_TIME, logger });
 	return { input: open('input'), output: open('output') };
 }
 

@@ -31,7 +31,7 @@ export async function prepareClientPort(context: ApiContext) {
 	const listen = async (features: Features): Promise<FrontEnd> => {
 		// SO_REUSEPORT would let a second member listen on the same port without an error. The main thread has already checked that the ports are
 		// free, but it can miss a member that is starting at the same time. Worker 0 therefore checks again just before it listens.
-		if (workerId === 0 && config.apiLanes > 1) {
+		if (workerId === 0 && config.apiWorkers > 1) {
 			await claimPorts(config.socketReusePort, clientClaimsOf(config));
 		}
 		const frontEnd = await openApiFrontEnd(options, { ...ports, ...features, storeSizes: () => readers.sizes() });
@@ -47,7 +47,7 @@ export async function prepareClientPort(context: ApiContext) {
 
 /** Workers share client ports through SO_REUSEPORT. URLs for which that is impossible, such as Unix sockets, are served only by worker 0. */
 function frontEndOptions({ config, self: { memberId, clusterId }, workerId }: ApiContext) {
-	const sharesPorts = config.apiLanes > 1 && process.platform === 'linux';
+	const sharesPorts = config.apiWorkers > 1 && process.platform === 'linux';
 	const ours = (urls: readonly string[]): readonly string[] => urls.filter((url) => workerId === 0 || isSharedByWorkers(url));
 	return {
 		// Options that have the same name in Config and in the front end, such as limits and CORS origins.

@@ -15,7 +15,7 @@ type OpenV2Ports = Pick<V2RoutesPorts, 'changes' | 'account' | 'forwarding'> & {
 export function openV2({ config, worker, workers, readers, pools }: ApiContext, { writes, ...ports }: OpenV2Ports) {
 	const { namesByCertificate, v2AnonymousAccess: anonymousAccess } = config.auth;
 	const sizes = () => ({ ...readers.sizes(), v2Bytes: readers.v2Bytes() });
-	const quota = { quotaBytes: config.quotaBackendBytes, apiWorkers: config.apiLanes, sizes };
+	const quota = { quotaBytes: config.quotaBackendBytes, apiWorkers: config.apiWorkers, sizes };
 	const options = {
 		maxRequestBytes: config.maxRequestBytes,
 		writeRouting: config.v2WriteRouting,

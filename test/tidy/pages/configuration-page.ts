@@ -38,7 +38,7 @@ Set each option with a flag, with an environment variable, or in a configuration
 * [config/default.yml](../../config/default.yml) lists every option with its default.
 * Durations are written as \`100ms\`, \`1m30s\` or \`2h\`.
 * Sizes are written in bytes or with a unit, as in \`8GiB\` or \`1.5MB\`. \`KiB\`, \`MiB\`, \`GiB\` and \`TiB\` are powers of 1024,
-  and \`kB\`, \`MB\`, \`GB\` and \`TB\` are powers of 1000. etcd, and quorate before 0.6.0, accept only bytes.
+  and \`kB\`, \`MB\`, \`GB\` and \`TB\` are powers of 1000. etcd accepts only bytes.
   Kubernetes' \`Ki\`, \`Mi\`, \`Gi\` and \`Ti\` are powers of 1024 too.
 
 etcd's options keep their names, variables and, unless noted, defaults.

@@ -50,13 +50,13 @@ test('cli: thread plan: only watch workers beyond the number of API workers get 
 
 test('cli: config check: the output loads as a file, and leaves automatic values automatic', () => {
 	const { config, warnings } = configured(['--config-file=f'], checked());
-	assert.deepEqual([config.placement, config.apiLanes, warnings], ['auto', 0, []]);
+	assert.deepEqual([config.placement, config.apiWorkers, warnings], ['auto', 0, []]);
 });
 
 test('cli: config check: an edit of api-workers in the output takes effect, and so does an appended api-lanes', () => {
 	const files = [checked().replace('api-workers: 0', 'api-workers: 4'), `${checked()}api-lanes: 4\n`];
 	assert.deepEqual(
-		files.map((text) => configured(['--config-file=f'], text).config.apiLanes),
+		files.map((text) => configured(['--config-file=f'], text).config.apiWorkers),
 		[4, 4],
 	);
 });

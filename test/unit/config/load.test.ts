@@ -52,7 +52,7 @@ test('config: result: the configuration is deeply frozen and survives a JSON rou
 
 test('config: flags: all Go flag forms are accepted, and the last duplicate wins', () => {
 	const { config } = served(load(['-name=x', '--name', 'y', '--pre-vote=false', '-initial-election-tick-advance', '-api-lanes', '4']));
-	assert.deepEqual([config.name, config.preVote, config.initialElectionTickAdvance, config.apiLanes], ['y', false, true, 4]);
+	assert.deepEqual([config.name, config.preVote, config.initialElectionTickAdvance, config.apiWorkers], ['y', false, true, 4]);
 });
 
 test('config: flags: an unknown flag is named, with exit code 2', () => {
@@ -74,7 +74,7 @@ test('config: help and version: they take precedence over invalid options', () =
 
 test("config: environment: etcd's options use ETCD_, quorate's use QUORATE_, and empty means unset", () => {
 	const { config } = served(load([], { ETCD_NAME: 'e', QUORATE_API_LANES: '2', ETCD_DATA_DIR: '', HOME: '/root' }));
-	assert.deepEqual([config.name, config.apiLanes, config.dataDir], ['e', 2, 'e.quorate']);
+	assert.deepEqual([config.name, config.apiWorkers, config.dataDir], ['e', 2, 'e.quorate']);
 });
 
 test('config: environment: an option has an ETCD_ variable exactly if etcd has the option', () => {
@@ -218,7 +218,7 @@ test('config: the numbers of workers can be set as api-workers and watch-workers
 		loadConfig(['--config-file=quorate.yml'], {}, read),
 	];
 	assert.deepEqual(
-		sources.map(({ config }) => [config.apiLanes, config.watchLanes]),
+		sources.map(({ config }) => [config.apiWorkers, config.watchWorkers]),
 		Array(3).fill([3, 2]),
 	);
 });
@@ -231,7 +231,7 @@ test('config: the older names of the numbers of workers work without a warning',
 		load(['--config-file=f'], {}, 'api-lanes: 3\napi-workers: 3\nwatch-lanes: 2\n'),
 	];
 	assert.deepEqual(
-		sources.map(served).map(({ config, warnings }) => [config.apiLanes, config.watchLanes, warnings]),
+		sources.map(served).map(({ config, warnings }) => [config.apiWorkers, config.watchWorkers, warnings]),
 		Array(sources.length).fill([3, 2, []]),
 	);
 });
@@ -249,7 +249,7 @@ for (const [title, loaded, ignored, used] of [
 ] as const) {
 	test(`config: two names of one option: ${title}: the last value is used, and the other is reported`, () => {
 		const { config, warnings } = served(loaded());
-		assert.equal(config.apiLanes, 4);
+		assert.equal(config.apiWorkers, 4);
 		assert.equal(warnings.at(-1), `${ignored}: "0" is ignored, because ${used} sets the same option to "4": remove one of them`);
 	});
 }

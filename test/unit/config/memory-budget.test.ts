@@ -4,7 +4,7 @@ import { proposedBytesMax } from '../../../src/config/memory-budget.ts';
 
 const MEBIBYTE = 2 ** 20;
 
-for (const [title, apiLanes, given, expected] of [
+for (const [title, apiWorkers, given, expected] of [
 	['the default is divided among the workers', 8, 64, 6],
 	['a value can lower the limit', 8, 2, 2],
 	['a value above the default raises the limit', 8, 128, 12],
@@ -12,6 +12,6 @@ for (const [title, apiLanes, given, expected] of [
 	["one worker's writes always fit the queue to the leader", 1, 256, 48],
 ]) {
 	test(`config: --lane-bytes-max: ${title}`, () => {
-		assert.equal(proposedBytesMax({ apiLanes, laneBytesMax: given * MEBIBYTE }), expected * MEBIBYTE);
+		assert.equal(proposedBytesMax({ apiWorkers, laneBytesMax: given * MEBIBYTE }), expected * MEBIBYTE);
 	});
 }

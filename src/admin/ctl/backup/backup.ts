@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { showAge, showBytes } from '../../../base/text/quantities.ts';
-import type { BackupState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { withCleanup } from '../../../services/backups/cleanup.ts';
 import { futureWarning, isInFuture } from '../../../services/backups/clock.ts';
 import { byState } from '../../../services/backups/restores/lineage.ts';
@@ -17,8 +16,6 @@ import { readSnapshotFile } from '../maintenance/snapshot.ts';
 import { showList } from '../show.ts';
 import { tableOf } from '../table.ts';
 import { TARGET_FLAGS } from './flags.ts';
-
-type ReportedState = BackupState & Partial<ScheduleState>;
 
 const LATEST = 'latest';
 const POLL_MILLISECONDS = 500;
@@ -53,9 +50,7 @@ export async function now(context: Context): Promise<void> {
 	const before = await waitForRunningBackup(context, initial);
 	let state = before;
 	// A new leader may report no backup at first, and find an old one later. That old backup must not be mistaken for the requested one.
-	const isRecent = ({ ageMs, newest }: ReportedState): boolean =>
-		ageMs === undefined ? before.newest !== null || (newest?.at ?? 0) >= before.ageFrom : ageMs <= performance.now() - began;
-	const isNew = (): boolean => state.newest !== null && state.newest.name !== before.newest?.name && isRecent(state);
+	const isNew = (): boolean => state.newest !== null && state.newest.name !== before.newest?.name && state.ageMs <= performance.now() - began;
 	const hasFailed = (): boolean => state.problem !== null && state.problem.at !== before.problem?.at;
 	let idle = 0;
 	while (!isNew() && !hasFailed()) {
@@ -71,7 +66,7 @@ export async function now(context: Context): Promise<void> {
 }
 
 /** Waits until the running backup, if any, has succeeded or failed, and returns the state at that point. */
-async function waitForRunningBackup(context: Context, running: ReportedState): Promise<ReportedState> {
+async function waitForRunningBackup(context: Context, running: ScheduleState): Promise<ScheduleState> {
 	let state = running;
 	while (state.making !== '' && state.newest?.name === running.newest?.name && state.problem?.at === running.problem?.at) {
 		await new Promise((done) => setTimeout(done, POLL_MILLISECONDS));
@@ -95,7 +90,7 @@ export async function list(context: Context): Promise<void> {
 			String(revision),
 			showBytes(bytes),
 			isEncrypted ? 'yes' : 'no',
-			isAbandoned === true ? 'abandoned' : 'current',
+			isAbandoned ? 'abandoned' : 'current',
 		]);
 	const future = backups.findLast(({ at }) => isInFuture(at, Date.now()));
 	warnOf(context, future === undefined ? [] : [futureWarning(future.name)]);
@@ -160,7 +155,7 @@ async function download(context: Context, name: string, file: string): Promise<v
 	readSnapshotFile(file, (source) => source.verifyDigest());
 }
 
-function requestState(context: Context, method: 'GET' | 'POST'): Promise<ReportedState> {
+function requestState(context: Context, method: 'GET' | 'POST'): Promise<ScheduleState> {
 	const query = method === 'POST' && context.flags.isOn('new-history') ? '?new-history=true' : '';
 	return memberJson(context.session, { ...ROUTE, path: `/backups${query}`, method });
 }
@@ -192,18 +187,16 @@ function atMost(args: readonly string[], most: number, rule: string): readonly s
 	return args;
 }
 
-function showState(context: Context, state: ReportedState): void {
+function showState(context: Context, state: ScheduleState): void {
 	const { out } = context;
-	const { newest, ageFrom, ageMs, isOverdue, intervalMs, place: target, problem, making, log } = state;
-	// An older leader reports only the date.
-	const futureBackup = state.futureBackup ?? (newest !== null && isInFuture(ageFrom, Date.now()) ? newest.name : '');
+	const { newest, futureBackup, ageMs, isOverdue, intervalMs, place: target, problem, making, log } = state;
 	warnOf(context, futureBackup === '' ? [] : [futureWarning(futureBackup)]);
 	showList(context, {
 		json: () => out.line(JSON.stringify(state)),
 		simple: () => {
 			const none = problem?.kind === 'history' ? `No backup of the present data is in ${target}` : `No backup found in ${target}`;
 			out.line(newest === null ? none : `${newest.name}, revision ${newest.revision}, ${showBytes(newest.bytes)}`);
-			const age = showAge(ageMs ?? Math.abs(Date.now() - ageFrom));
+			const age = showAge(ageMs);
 			out.line(
 				`${newest === null ? `The leader has been waiting for a backup for ${age}` : `Created ${age} ago`}; the backup interval is ${showAge(intervalMs)}${isOverdue ? ': the backup is OVERDUE' : ''}`,
 			);

@@ -102,7 +102,7 @@ export function describeBreakdown(breakdown: Breakdown | null, step: Step | unde
 
 /**
  * Suggests automatic tuning if a quorate cluster can fail over, and every voter reports the default timeouts. With authentication, only root may read
- * them. Releases up to 0.8.0, which lack IDLE_METRIC as etcd does, hold needless elections with `auto`.
+ * them. etcd is recognized by its lack of IDLE_METRIC.
  */
 export async function suggestTuning(voters: readonly Member[], states: readonly MemberState[]): Promise<readonly string[]> {
 	if (voters.length < 3 || !states.every(({ metrics }) => metrics !== null && samplesOf(metrics, IDLE_METRIC).length > 0)) {

@@ -160,7 +160,7 @@ export function failIfCritical({ alerts }: Pick<ClusterState, 'alerts'>): void {
 	}
 }
 
-export function problemsOf({ members, causes, alerts, notices = [] }: ClusterState): readonly string[] {
+export function problemsOf({ members, causes, alerts, notices }: ClusterState): readonly string[] {
 	const waits = causes
 		.filter(({ isBypassed }) => isBypassed !== true)
 		.map(({ member, cause, milliseconds }) =>

@@ -8,7 +8,7 @@ import { titleOf } from '../../../clients/status/member-title.ts';
 import { RAFT_OPTIONS } from '../../../config/options/raft.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { type Checked, checked, combined, type Finding, listOf, notChecked, PASSED, type Unchecked } from '../finding.ts';
-import { effectOfMismatch, hasDefaultTimeouts, UNREPORTED } from '../member/compared-options.ts';
+import { effectOfMismatch, hasDefaultTimeouts } from '../member/compared-options.ts';
 import type { MemberFacts } from '../member/facts.ts';
 
 /** A member's facts (member/facts.ts), with the local times at which the request was sent and the response was received. */
@@ -42,33 +42,14 @@ export function uncheckedStatus(member: MemberRow): Checked {
 	if (member.state === null) {
 		return notChecked(where, 'its version, health and latencies were not checked, because it sent no status report');
 	}
-	return member.state.cpuWaitMs == null ? notChecked(where, 'its version or operating system does not report whether it is short of CPU') : PASSED;
+	return member.state.cpuWaitMs === null ? notChecked(where, 'its operating system does not report whether it is short of CPU') : PASSED;
 }
 
-/** A notice instead of an unchecked item, because a healthy cluster of 0.8.0 must keep its exit code of 0. */
-export function unmeasuredThreads(members: readonly MemberRow[]): readonly Finding[] {
-	const names = members.filter(({ state }) => state !== null && state.load === undefined).map(titleOf);
-	if (names.length === 0) {
-		return [];
-	}
-	return [
-		{
-			name: 'threadsNotChecked',
-			severity: 'warning',
-			where: names.length === 1 ? (names[0] ?? '') : '',
-			what: `The threads of ${listOf(names)} were not checked for a bottleneck`,
-			why: 'Releases up to 0.8.0 do not report the load of their threads.',
-			remedy: `upgrade ${listOf(names)}`,
-		},
-	];
-}
-
-/** A notice, because the default timeouts are no fault. Releases up to 0.8.0, which report no thread load, hold needless elections with `auto`. */
+/** A notice, because the default timeouts are no fault. */
 export function slowFailover(members: readonly MemberRow[], facts: readonly MemberFacts[]): readonly Finding[] {
 	const canFailOver = members.filter(({ learner }) => !learner).length >= 3;
-	const isCurrent = members.every(({ state }) => state?.load !== undefined);
 	const hasDefaults = facts.length === members.length && facts.every(({ options }) => hasDefaultTimeouts(options));
-	if (!canFailOver || !isCurrent || !hasDefaults) {
+	if (!canFailOver || !hasDefaults) {
 		return [];
 	}
 	return [
@@ -152,7 +133,7 @@ function hostOf(url: string): string {
 
 export function* judgeDifferences(reports: readonly FactsReport[]): Iterable<Finding> {
 	for (const name of new Set(reports.flatMap(({ facts }) => Object.keys(facts.options)))) {
-		const groups = groupsOf(reports.map(({ facts }) => ({ name: facts.name, value: facts.options[name] ?? UNREPORTED[name] })));
+		const groups = groupsOf(reports.map(({ facts }) => ({ name: facts.name, value: facts.options[name] })));
 		const meaning = effectOfMismatch(name);
 		if (groups.length > 1 && meaning !== null) {
 			const { option, effect } = meaning;
@@ -169,17 +150,12 @@ export function* judgeDifferences(reports: readonly FactsReport[]): Iterable<Fin
 	yield* judgeClocks(reports);
 }
 
-/** Lists the options that `judgeDifferences` cannot compare: those that version 0.1.0 does not report, and those that only a later version knows. */
+/** Lists the options that `judgeDifferences` cannot compare, because only a later version knows them. */
 export function uncheckedOptions(members: readonly MemberFacts[]): readonly Unchecked[] {
 	const names = members.length < 2 ? [] : [...new Set(members.flatMap(({ options }) => Object.keys(options)))];
-	const flagsOf = (options: readonly string[]): string => listOf([...new Set(options.map((name) => `--${effectOfMismatch(name)?.option ?? name}`))]);
 	const unknown = names.filter((name) => effectOfMismatch(name) === null);
-	const unreported = members.flatMap(({ name: where, options, security }) => {
-		const missing = security === undefined ? names.filter((name) => (options[name] ?? UNREPORTED[name]) === undefined) : [];
-		return missing.length === 0 ? [] : [{ where, why: `its version does not report these options, so they were not compared: ${flagsOf(missing)}` }];
-	});
-	const why = `this program is older than the members, and cannot compare these options: ${flagsOf(unknown)}`;
-	return [...unreported, ...(unknown.length === 0 ? [] : [{ where: '', why }])];
+	const why = `this program is older than the members, and cannot compare these options: ${listOf(unknown.map((name) => `--${name}`))}`;
+	return unknown.length === 0 ? [] : [{ where: '', why }];
 }
 
 /** Each member read its clock between `sentAt` and `receivedAt`. These two times bound the member's offset from the local clock. */

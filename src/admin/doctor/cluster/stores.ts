@@ -18,7 +18,7 @@ const HASHED_BYTES_MAX = 64 * 2 ** 20;
 export function* judgeProcesses(atEndpoints: readonly FactsReport[]): Iterable<Finding> {
 	for (const { url, facts } of atEndpoints) {
 		const first = atEndpoints.find((each) => each.facts.id === facts.id);
-		// Earlier releases report no process ID.
+		// Members of 0.9.0 report no process ID, so only their names differ.
 		if (first !== undefined && (first.facts.processId !== facts.processId || first.facts.name !== facts.name)) {
 			yield separateStoresFinding(
 				url,

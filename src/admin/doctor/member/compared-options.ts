@@ -99,9 +99,6 @@ const COMPARED: Readonly<Record<string, ComparedOption>> = {
 	'enable-grpc-gateway': { value: ({ enableGrpcGateway }) => String(enableGrpcGateway), effect: 'only some members serve the JSON gateway' },
 };
 
-/** The effective values of options that version 0.1.0 does not report. */
-export const UNREPORTED: Readonly<Record<string, string>> = { 'enable-v2': 'true', 'leader-placement': 'off' };
-
 export function comparedOptions(config: Config): Readonly<Record<string, string>> {
 	return Object.fromEntries(
 		Object.entries(COMPARED).flatMap(([name, { value }]) => {

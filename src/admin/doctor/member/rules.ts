@@ -28,11 +28,7 @@ const CERTIFICATE_DAYS_CRITICAL = 7;
 
 /** `now` is the Unix time in milliseconds against which certificates are checked. */
 export function judgeMember({ name, flushes: fsyncs, machine, certificates, security }: MemberFacts, now: number): readonly Finding[] {
-	return [
-		...(fsyncs ? [] : [fsyncDisabledFinding(name)]),
-		...judgeMachine(name, machine),
-		...(security === undefined ? judgeCertificates(name, certificates, now) : judgeTls(name, { certificates, security }, now)),
-	];
+	return [...(fsyncs ? [] : [fsyncDisabledFinding(name)]), ...judgeMachine(name, machine), ...judgeTls(name, { certificates, security }, now)];
 }
 
 export function judgeTls(

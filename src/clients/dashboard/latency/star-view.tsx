@@ -179,7 +179,7 @@ function statusOf({ member, rttMilliseconds }: FollowerLatency, { hasLeader }: R
 
 /** Draws the client that triggered the clientFlood alert, with a line to the affected member. */
 function Client({ state, member, spot }: { readonly state: ClusterState; readonly member: string; readonly spot: Point }) {
-	const caller = state.members.find(({ id }) => id === member)?.state?.callers?.[0];
+	const caller = state.members.find(({ id }) => id === member)?.state?.callers[0];
 	return caller === undefined ? null : (
 		<g class="client">
 			<line x1={20} y1={34} x2={spot.x} y2={spot.y} />

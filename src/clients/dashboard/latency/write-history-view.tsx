@@ -19,8 +19,6 @@ interface WriteHistoryProps {
 const HEIGHT = 145;
 
 export function WriteHistoryView({ state, history, span }: WriteHistoryProps) {
-	// The releases that do not report their threads' load do not record their writes either.
-	const unrecorded = state.members.filter((member) => member.state !== null && member.state.load === undefined);
 	return (
 		<section class="write-history" aria-label="Write latency history">
 			<div class="row">
@@ -35,9 +33,6 @@ export function WriteHistoryView({ state, history, span }: WriteHistoryProps) {
 				{history !== null && <Summary series={history[span]} />}
 			</div>
 			{history === null ? <div class="chart" /> : <Plot state={state} history={history} series={history[span]} />}
-			{unrecorded.length > 0 && (
-				<p class="faint note">Writes sent to {unrecorded.map(titleOf).join(', ')} are missing: releases before 0.9.0 do not record them.</p>
-			)}
 		</section>
 	);
 }

@@ -31,8 +31,7 @@ export function MemoryPools({ members, live }: { readonly members: readonly Memb
 
 function cellsOf(scrapes: readonly Scrape[]): readonly ComponentChildren[] {
 	const samples = scrapes.at(-1)?.samples;
-	// Members of earlier releases have no pools.
-	if (samples === undefined || totalOf(samples, LIMIT) === 0) {
+	if (samples === undefined) {
 		return COLUMNS.slice(1).map(() => '–');
 	}
 	return [

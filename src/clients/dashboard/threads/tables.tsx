@@ -2,7 +2,7 @@
 
 import { increases, quantileMs, type Scrape, samplesOf } from '../../../base/text/metric-lines.ts';
 import { showMs, showRate } from '../../../base/text/quantities.ts';
-import type { ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
+import type { ClusterState, } from '../../../protocol/interfaces/dashboard-state.ts';
 import { titleOf } from '../../status/member-title.ts';
 import type { Live } from '../data/live.ts';
 import { ratesOf, Sparkline } from '../parts/sparkline.tsx';
@@ -12,7 +12,7 @@ export function ThreadTables({ state, live }: { readonly state: ClusterState; re
 	return (
 		<>
 			{state.members.map((member) => (
-				<Member key={member.id} title={`${titleOf(member)}${noteOn(member)}`} scrapes={live.scrapes.get(member.id) ?? []} />
+				<Member key={member.id} title={`${titleOf(member)}${member.isStale ? ' (stale)' : ''}`} scrapes={live.scrapes.get(member.id) ?? []} />
 			))}
 			<p class="faint">
 				An actor is a component of the member (raft, log, store, peer, api or watch) that runs on one of its threads. The options placement,
@@ -21,10 +21,6 @@ export function ThreadTables({ state, live }: { readonly state: ClusterState; re
 			</p>
 		</>
 	);
-}
-
-function noteOn({ isStale, state }: MemberRow): string {
-	return isStale ? ' (stale)' : state !== null && state.load === undefined ? ` (quorate ${state.version} understates the utilization)` : '';
 }
 
 const COLUMNS = [

@@ -65,15 +65,7 @@ function MemberActors({
 	if (state === null) {
 		return <p class="faint">{isStale ? `${titleOf(member)} is not responding.` : 'Collecting data…'}</p>;
 	}
-	const { load, version } = state;
-	if (load === undefined) {
-		return (
-			<p class="panel">
-				{titleOf(member)} runs quorate {version}, which does not report the load of its threads. Its utilization in the table below is too low,
-				because it omits the work on connections.
-			</p>
-		);
-	}
+	const { load } = state;
 	if (load === null) {
 		return <p class="faint">Collecting data…</p>;
 	}

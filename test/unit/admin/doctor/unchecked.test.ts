@@ -77,7 +77,7 @@ function portsOf(changes: Changes): ClusterPorts {
 	return {
 		endpoints,
 		events: async function* () {
-			yield { members, alerts: [], ...(version === QUORATE_VERSION ? { notices: [] } : {}), causes: [] } as unknown as ClusterEvent;
+			yield { members, alerts: [], notices: [], causes: [] } as unknown as ClusterEvent;
 		},
 		page: async (url, path) => {
 			const status = statusOf(url, path);
@@ -103,12 +103,10 @@ const DOCTOR: readonly (readonly [string, Changes, RegExp])[] = [
 	['a disk that statfs cannot read', { facts: { machine: { ...MACHINE, disk: null, walDisk: null } } }, /^a1: .*data disk and WAL disk$/],
 	['an unknown open file limit', { facts: { machine: { ...MACHINE, descriptors: null } } }, /^a1: .*open file limit$/],
 	['an unreadable token key', { facts: { security: { ...SECURITY, tokenKey: 'RS256 with an unreadable key' } } }, /^a1: its --auth-token key/],
-	['an option that 0.1.0 does not report', { facts: { options: {}, security: undefined } }, /^a1: .*not compared: --cors$/],
 	['an option of a later release', { facts: { options: { later: '1' } } }, /cannot compare these options: --later$/],
-	['the LMDB addon of an earlier release', { state: { addonRemedy: undefined } }, /^a1: .*patched LMDB addon/],
 	['a missing fsync metric', { state: { metrics: [] } }, /^a1: its disk latency was not checked/],
 	['the disk of a member that is short of CPU', { state: { isShortOfCpu: true, metrics: fsyncs(1) } }, /^a1: its disk latency cannot be measured/],
-	['an unknown wait for a CPU', { state: { cpuWaitMs: undefined } }, /^a1: .*whether it is short of CPU$/],
+	['an unknown wait for a CPU', { state: { cpuWaitMs: null } }, /^a1: .*whether it is short of CPU$/],
 	['large stores that the leader has not compared', { state: LARGE }, /the stores were not compared/],
 	['large stores that the leader has compared in part', { state: compared(2) }, /the stores were not compared/],
 	['an endpoint of another cluster', { endpoints: ['http://a1.test', 'http://b1.test'] }, /^http:\/\/b1.test: .*another cluster/],
@@ -154,19 +152,6 @@ test('doctor: cluster: a slow disk is reported even after only a few fsyncs', as
 	);
 });
 
-test('doctor: cluster: the rules that a member of an earlier release lacks are applied to its reports', async () => {
-	const { findings } = await examineCluster(portsOf({ version: '0.7.0', state: { version: '0.6.0' } }));
-	assert.deepEqual(
-		findings.map(({ name }) => name),
-		['versionsDiffer'],
-	);
-});
-
-test('doctor: cluster: a member that does not report the load of its threads gets a notice, and the exit code stays 0', async () => {
-	const diagnosis = await examineCluster(portsOf({ state: { load: undefined } }));
-	assert.deepEqual([diagnosis.notices?.map(({ name, where }) => `${name} ${where}`), exitCodeOf(diagnosis)], [['threadsNotChecked a1'], 0]);
-});
-
 test('upgrade: cluster: members whose client URLs serve only gRPC are checked at --endpoints', async () => {
 	const endpoints = IDS.map((id) => `http://${id}.test:8080`);
 	const { unseen } = await checkClusterUpgrade(portsOf({ endpoints, statusOf: (url) => (endpoints.includes(url) ? 200 : 0) }));
@@ -177,7 +162,6 @@ for (const [what, changes, expected] of [
 	['the default timeouts', { options: { tuning: 'off', 'election-timeout': '1s' } }, true],
 	['--tuning=auto', { options: { tuning: 'auto', 'election-timeout': '1s' } }, false],
 	["the operator's own timeout", { options: { tuning: 'off', 'election-timeout': '5s' } }, false],
-	['a member of 0.8.0', { options: { tuning: 'off', 'election-timeout': '1s' }, state: { load: undefined } }, false],
 ]) {
 	test(`doctor: cluster: with ${what}, --tuning auto is ${expected ? '' : 'not '}suggested, and the exit code is 0`, async () => {
 		const diagnosis = await examineCluster(portsOf(changes));
