@@ -1,7 +1,7 @@
 /** The entry point of `npm run bench`. bench/README.md explains the commands and their output. */
+import { benchAuth } from './cases/auth.ts';
 import { benchIdle } from './cases/idle.ts';
 import { benchLoad } from './cases/load.ts';
-import { benchAuth, benchThroughput } from './cases/throughput.ts';
 import { benchWatches } from './cases/watch.ts';
 import { benchConditions } from './conditions/command.ts';
 import { benchDisk } from './disk/command.ts';
@@ -11,9 +11,8 @@ import { RUNNING_CLUSTER_HINT } from './harness/options.ts';
 import { announceDuration } from './harness/progress.ts';
 import { benchLatency } from './latency/command.ts';
 import { benchCases } from './leadership/command.ts';
-import { OLD_NAMES, withCurrentName } from './old-names.ts';
 import { benchScale } from './scale/scale-command.ts';
-import { benchSuite } from './suite/suite-command.ts';
+import { benchSuite } from './suite/command.ts';
 import { benchSweep } from './sweep/sweep.ts';
 
 interface Command {
@@ -29,7 +28,12 @@ const COMMANDS: readonly Command[] = [
 	{ name: 'load', run: benchLoad, about: 'the Kubernetes mix, puts and gets; bulk operations, performance targets and a million keys' },
 	{ name: 'suite', run: benchSuite, about: 'regressions against the last release', takes: 'about an hour' },
 	{ name: 'conditions', run: benchConditions, about: 'real bad networks, slow and fast disks, and more cores (emulated)', takes: 'about an hour' },
-	{ name: 'leadership', run: benchCases, about: 'failover, slow disks, leader placement and read replicas', takes: 'an hour or more' },
+	{
+		name: 'leadership',
+		run: benchCases,
+		about: 'failover, slow disks, leader placement and read replicas',
+		takes: 'two hours or more',
+	},
 	{ name: 'scale', run: benchScale, about: 'stores of 8 and 30 GB of Kubernetes objects', takes: 'several hours' },
 	{ name: 'disk', run: benchDisk, about: 'the Kubernetes mix on disks with an IOPS limit', takes: 'about ten minutes' },
 	{ name: 'watch', run: benchWatches, about: 'event delivery to many watchers', takes: 'five to ten minutes' },
@@ -39,20 +43,21 @@ const COMMANDS: readonly Command[] = [
 	{ name: 'compare', run: compareFiles, about: 'the significant differences between two result files' },
 	{ name: 'figures', run: benchFigures, about: 'writes the recorded figures into the pages; --measure records them again' },
 ];
-const UNNAMED: Command = { name: '', run: benchThroughput, about: 'puts and gets in a closed loop', takes: 'about six minutes for each system' };
 
-const commandLine = withCurrentName(process.argv.slice(2));
-const command = COMMANDS.find(({ name }) => name === commandLine[0]) ?? UNNAMED;
-if (!commandLine.includes('--help')) {
-	if (command.takes !== undefined) {
-		announceDuration(command.takes);
-	}
-} else if (command === UNNAMED) {
-	const lines = [...COMMANDS, UNNAMED].map(({ name, about, takes }) => `npm run bench -- ${name.padEnd(12)}${about}${takes ? ` (${takes})` : ''}`);
-	console.log([...lines, '', OLD_NAMES, RUNNING_CLUSTER_HINT, ''].join('\n'));
-}
+const [given = '--help', ...args] = process.argv.slice(2);
+const command = COMMANDS.find(({ name }) => name === given);
 try {
-	await command.run(commandLine.slice(command === UNNAMED ? 0 : 1));
+	if (command !== undefined) {
+		if (command.takes !== undefined && !args.includes('--help')) {
+			announceDuration(command.takes);
+		}
+		await command.run(args);
+	} else if (given === '--help') {
+		const lines = COMMANDS.map(({ name, about, takes }) => `npm run bench -- ${name.padEnd(12)}${about}${takes ? ` (${takes})` : ''}`);
+		console.log([...lines, '', RUNNING_CLUSTER_HINT].join('\n'));
+	} else {
+		throw new Error(`the command must be one of ${COMMANDS.map(({ name }) => name).join(', ')}, got ${given}. ${RUNNING_CLUSTER_HINT}`);
+	}
 } catch (error) {
 	console.error(error instanceof Error ? error.message : error);
 	process.exitCode = 1;

@@ -1,53 +1,21 @@
-/** The cases of `bench -- conditions`. A case has one cluster for each system, on which its steps run in order. */
+/** The cases of `bench -- conditions`. */
 import type { Shape } from '../../test/support/network/packet-network.ts';
 import { requireCpuLimits } from '../../test/support/processes/cpu-limits.ts';
-import { CASES as DISK_CASES } from '../disk/cases.ts';
-import { Subject } from '../disk/subject.ts';
-import type { SessionOptions } from '../harness/session.ts';
+import { age, compacting, mixFor, SLOW, throttled, USUAL } from '../disk/mix.ts';
+import { cutOff, KILL } from '../leadership/failover.ts';
+import type { Case } from '../runner/case.ts';
+import { leaderFails } from '../runner/failover.ts';
+import { compacted, getBesideWriters, load, onDisk, onLinks, requests, restarted, warmKeys } from '../runner/steps.ts';
+import { COMPARED, RELEASES } from '../runner/systems.ts';
 import { cachedAndEvicted } from './evicted-wal.ts';
-import { catchUp, failOver, healPartition, loseMachine, NEARBY, SHORT_LOG } from './faults.ts';
+import { catchUp, healPartition, NEARBY, SHORT_LOG } from './faults.ts';
 import { onSlowCores, SLOW_LOADS, warmEveryWorker } from './slow-cores.ts';
-import {
-	busyThrottled,
-	compacted,
-	getBesideWriters,
-	load,
-	onDisk,
-	onLinks,
-	quietThrottled,
-	requests,
-	restarted,
-	type Step,
-	warmKeys,
-} from './steps.ts';
 
-/** `old` is the last release. In a `mixed` cluster, this build leads two followers of the last release. */
 const BUILDS = ['own', 'old-own', 'mixed-own', 'single', 'old-single', 'mixed-single'] as const;
-/** `own` with that many API workers. */
-const WORKER_COUNTS = ['own/1', 'own/2', 'own/4', 'own/8'] as const;
-export const SYSTEMS = ['etcd', ...BUILDS, ...WORKER_COUNTS] as const;
-export type System = (typeof SYSTEMS)[number];
-
-export interface Case extends Pick<SessionOptions, 'members' | 'hasTls' | 'hasPackets' | 'volume'> {
-	readonly systems: readonly System[];
-	/** The systems whose figures are published. The ratios are to the first. Default: COMPARED. */
-	readonly compared?: readonly [System, ...System[]];
-	/** Throws if this machine cannot run the case. */
-	readonly checkMachine?: () => void;
-	/** For quorate only. etcd keeps its defaults. */
-	readonly flags?: readonly string[];
-	/** If true, the case mostly waits, so its systems are measured at the same time. */
-	readonly isConcurrent?: boolean;
-	readonly prepare?: Step<unknown>;
-	readonly steps: Readonly<Record<string, Step>>;
-}
-
-export const COMPARED = ['etcd', 'own', 'single'] as const;
-const THREAD_COUNTS = ['single', ...WORKER_COUNTS] as const;
-const RELEASES = ['own', 'old-own', 'single', 'old-single'] as const;
 const NETWORK = { members: 3, hasPackets: true };
 const DISTANT: Shape = { roundTrip: 20 };
 const JITTERY: Shape = { roundTrip: 80, jitter: 20 };
+const CUT = onLinks(NEARBY, leaderFails(cutOff(NEARBY)));
 const FAST_DISK = {
 	systems: ['etcd', ...RELEASES],
 	steps: { 'full-mix': load('mix@full', 5), 'lone-writer': compacted(load('put@1', 3, 1)) },
@@ -80,8 +48,8 @@ export const CASES = {
 	'thin-snapshot': thin('snapshot'),
 	'thin-entries-tls-lan': withTlsAndLan(thin('entries')),
 	'thin-snapshot-tls-lan': withTlsAndLan(thin('snapshot')),
-	failover: { ...NETWORK, systems: ['etcd', ...RELEASES], prepare: warmKeys(1), steps: { cut: failOver('cut'), kill: failOver('kill') } },
-	'lost-machine': { ...NETWORK, systems: COMPARED, flags: ['--tuning=auto'], prepare: warmKeys(1), steps: { auto: loseMachine } },
+	failover: { ...NETWORK, systems: ['etcd', ...RELEASES], prepare: warmKeys(1), steps: { cut: CUT, kill: onLinks(NEARBY, leaderFails(KILL)) } },
+	'lost-machine': { ...NETWORK, systems: COMPARED, flags: ['--tuning=auto'], prepare: warmKeys(1), steps: { auto: CUT } },
 	partition: { ...NETWORK, systems: RELEASES, isConcurrent: true, steps: { heal: healPartition } },
 	distance: {
 		...NETWORK,
@@ -116,8 +84,8 @@ export const CASES = {
 	iops: {
 		systems: COMPARED,
 		volume: {},
-		prepare: (session) => new Subject(session).prepare(DISK_CASES['3000-iops'].history ?? 0),
-		steps: { busy: busyThrottled, quiet: quietThrottled },
+		prepare: age(500 * 15),
+		steps: { busy: throttled(USUAL, compacting({ rate: 500 }, { seconds: 15, cycles: 1 })), quiet: throttled(SLOW, mixFor({ rate: 10 }, 30)) },
 	},
 	'fast-one': { ...FAST_DISK, prepare: load('mix@full', 6) },
 	'fast-three': { ...FAST_DISK, members: 3, hasTls: true, prepare: load('mix@full', 10) },
@@ -130,8 +98,7 @@ export const CASES = {
 	},
 	values: { systems: COMPARED, steps: { get: load('get@100', 3, 1.5), 'large-put': compacted(load('large-put@4', 3)) } },
 	cores: {
-		systems: THREAD_COUNTS,
-		compared: THREAD_COUNTS,
+		systems: ['single', 'own/1', 'own/2', 'own/4', 'own/8'],
 		checkMachine: requireCpuLimits,
 		prepare: warmEveryWorker,
 		steps: { puts: compacted(onSlowCores(SLOW_LOADS.puts)), gets: onSlowCores(SLOW_LOADS.gets), mix: compacted(onSlowCores(SLOW_LOADS.mix)) },

@@ -8,7 +8,8 @@ import { must } from '../../src/base/assert.ts';
 import { segmentsIn, walDirectoryOf } from '../../src/storage/wal/files/location.ts';
 import type { Measured } from '../harness/results.ts';
 import type { Session } from '../harness/session.ts';
-import { compacted, type Step } from './steps.ts';
+import type { Step } from '../runner/case.ts';
+import { compacted } from '../runner/steps.ts';
 
 const EVICTION_INTERVAL_MS = 1_000;
 /** With these operands, GNU dd only calls posix_fadvise(POSIX_FADV_DONTNEED) for the whole file. */

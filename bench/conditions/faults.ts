@@ -1,8 +1,9 @@
-/** The steps of `bench -- conditions` in which one member fails or falls behind, while clients write to the others. */
+/** The steps of `bench -- conditions` in which one member falls behind, while clients write to the others. */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
+import { must } from '../../src/base/assert.ts';
 import { eventually } from '../../test/support/eventually.ts';
 import type { Command } from '../../test/support/loads/driver.ts';
 import type { Shape } from '../../test/support/network/packet-network.ts';
@@ -10,10 +11,8 @@ import type { BenchMember } from '../harness/member.ts';
 import type { Measured } from '../harness/results.ts';
 import { latenciesOf } from '../harness/sample.ts';
 import { type Session, secondsOf } from '../harness/session.ts';
-import { KEYS } from '../latency/requests.ts';
-import { LOST_SECONDS } from '../leadership/failover.ts';
-import { Trial } from '../leadership/trial.ts';
-import { networkOf, onLinks, type Step } from './steps.ts';
+import type { Step } from '../runner/case.ts';
+import { KEYS, onLinks } from '../runner/steps.ts';
 
 interface Backlog {
 	/** In a `burst`, the follower keeps running while the values are written. Otherwise it is stopped, and then needs entries or a snapshot. */
@@ -28,61 +27,28 @@ export const NEARBY: Shape = { roundTrip: 2 };
 export const SHORT_LOG = ['--snapshot-count=200', '--snapshot-catchup-entries=600'];
 const FILLER: Command = { mode: 'put-each', prefix: '/missed/', keys: 1_500, valueBytes: 1, clients: 100 };
 const LIGHT_WRITER: Command = { mode: 'put', ...KEYS, valueBytes: 16, rate: 5 };
-/** A put that etcd has forwarded to a failed leader would wait for 7 s. This timeout is shorter, but outlasts an election. */
-const FAILOVER_WRITER: Command = { mode: 'put', ...KEYS, rate: 200, warmup: 0.5, timeout: 3 };
 const VALUE_BYTES = 1e6;
 const CATCH_UP_MS_MAX = 75_000;
 /** The leader keeps its log for a follower that has responded recently. */
 const INACTIVE_AFTER_MS = 3_000;
 const POLL_MS = 25;
 
-/** The leader returns `awaySeconds` after the failover. */
-export function failOver(fault: 'kill' | 'cut', awaySeconds = 0): Step {
-	return async (session) => {
-		const { cluster } = session;
-		const network = networkOf(session);
-		const leader = await cluster.leader();
-		await network.shape(NEARBY);
-		await connectToOthers(session, leader);
-		const { longestGap, errors } = await session.runDuring(FAILOVER_WRITER, async () => {
-			await (fault === 'kill' ? leader.kill() : network.shape({ isCut: true }, { host: cluster.members.indexOf(leader) }));
-			await (await cluster.successor(leader)).put();
-			await pause(300);
-		});
-		await pause(1_000 * awaySeconds);
-		await network.shape(NEARBY);
-		if (fault === 'kill') {
-			leader.launch();
-		}
-		await leader.untilHealthy();
-		return { figures: { longestGap }, errors };
-	};
-}
-
-/** With --tuning=auto, a leader that returns soon has only stalled, and the timeout rises. A lost machine stays away for longer. */
-export const loseMachine: Step = async (session, scale) => {
-	await networkOf(session).shape(NEARBY);
-	await new Trial(session).untilTuned({ system: session.name, flags: (session.member.options.flags ?? []).join(' ') });
-	return failOver('cut', LOST_SECONDS)(session, scale);
-};
-
 /** Cuts off the leader for a minute, and measures from the repair until that member is current. */
 export const healPartition: Step = async (session, scale) => {
 	const { cluster } = session;
-	const network = networkOf(session);
 	const isolated = await cluster.leader();
-	await network.shape(NEARBY);
-	await network.shape({ isCut: true }, { host: cluster.members.indexOf(isolated) });
+	await cluster.shape(NEARBY);
+	await cluster.shape({ isCut: true }, isolated);
 	const [leader] = await Promise.all([cluster.successor(isolated), pause(60_000 * scale)]);
 	await connectToOthers(session, isolated);
 	await leader.put();
-	return timeCatchUp(session, isolated, () => network.shape(NEARBY));
+	return timeCatchUp(session, isolated, () => cluster.shape(NEARBY));
 };
 
 export function catchUp({ kind, megabytes, link: { megabits = 0, ...link } }: Backlog): Step {
 	return async (session, scale) => {
 		const { cluster } = session;
-		const network = networkOf(session);
+		const network = must(cluster.network, 'a packet network');
 		const [leader, follower] = [await cluster.leader(), await cluster.follower()];
 		const inbound = { to: cluster.members.indexOf(follower) };
 		const bytes = Math.round(1e6 * megabytes * scale);

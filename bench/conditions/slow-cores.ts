@@ -6,7 +6,7 @@ import { measureWithLoad, type SampleWithLoad } from '../harness/machine-load.ts
 import type { Measured } from '../harness/results.ts';
 import { sum } from '../harness/sample.ts';
 import { CONNECTIONS, MANY_CONNECTIONS } from '../harness/session.ts';
-import type { Step } from './steps.ts';
+import type { Step } from '../runner/case.ts';
 
 export interface SlowLoad {
 	/** In the syntax of `bench -- load`. */
@@ -54,10 +54,9 @@ export function onSlowCores({ load, connections, seconds }: SlowLoad): Step {
 }
 
 /** Omits the latencies, which mostly show the wait for the cgroup's next period. `limited` has the names of the limited threads. */
-export function summarize({ figures, threads, errors, busyPercent }: SampleWithLoad, limited: readonly string[]): Measured {
+export function summarize({ figures, threads, errors, busyPercent: machineLoad }: SampleWithLoad, limited: readonly string[]): Measured {
 	const throughput = must(figures.throughput, 'a throughput');
 	const cpu = must(figures.cpu, 'a CPU time');
-	const machineLoad = must(busyPercent, "the machine's load");
 	const actors = threads.filter(({ name }) => limited.includes(name));
 	const busiest = must(actors[0], 'a limited thread that used the CPU');
 	const workers = actors.filter(({ name }) => name.startsWith('api/')).map(({ cpuMicroseconds }) => cpuMicroseconds);

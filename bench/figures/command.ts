@@ -5,7 +5,7 @@ import { writeFigures } from './page.ts';
 import { PUBLISHED_CASES } from './rows.ts';
 
 const OPTIONS = {
-	measure: toggle('measure every figure again first; needs root, an idle machine and about 50 minutes'),
+	measure: toggle('measure every figure again first; needs root and an idle machine'),
 	dataRoot: DATA_ROOT,
 };
 

@@ -1,15 +1,13 @@
 /** Renders the recorded cases of `bench -- conditions` as the tables of the README and the performance page, and as that page's chart. Pure. */
-import { type CaseName, COMPARED } from '../conditions/cases.ts';
+import type { CaseName } from '../conditions/cases.ts';
 import type { Machine } from '../harness/machine.ts';
 import { grouped, type Measurement, ratiosOf, type Samples, samplesOf, spread, valuesOf } from '../harness/results.ts';
-import { FIGURES, type Figure, type Sample, showNumber, sum } from '../harness/sample.ts';
-import { drawOverview } from '../latency/report.ts';
+import { FIGURES, type Figure, showNumber, sum } from '../harness/sample.ts';
+import { drawBars } from '../latency/report.ts';
+import { COMPARED } from '../runner/systems.ts';
 import { type Row, SECTIONS } from './rows.ts';
 
-type Run = Measurement & Partial<Pick<Sample, 'lists'>>;
-type Runs = Samples<Run>;
-
-export interface RecordedCase extends Runs {
+export interface RecordedCase extends Samples {
 	readonly name: CaseName;
 	readonly machine: Machine;
 	/** etcd's version. */
@@ -21,15 +19,15 @@ const VERDICTS = ['Gains', 'Similar', 'Losses'] as const;
 /** A smaller median ratio counts as similar. So do runs that disagree about which system is better. */
 const SIMILAR_FACTOR = 1.1;
 const CHARTED = [
-	{ step: 'distance/leader-put', figure: 'writeP50', at: 'leader', title: 'put' },
-	{ step: 'distance/leader-renew', figure: 'getP50', at: 'leader', title: 'lease renewal' },
-	{ step: 'distance/follower-put', figure: 'writeP50', at: 'follower', title: 'put' },
-	{ step: 'distance/follower-get', figure: 'getP50', at: 'follower', title: 'linearizable get' },
+	{ step: 'distance/leader-put', figure: 'writeP50', label: 'put at the leader' },
+	{ step: 'distance/leader-renew', figure: 'getP50', label: 'lease renewal at the leader' },
+	{ step: 'distance/follower-put', figure: 'writeP50', label: 'put at a follower' },
+	{ step: 'distance/follower-get', figure: 'getP50', label: 'linearizable get at a follower' },
 ] as const;
-const CHARTED_RTT_MILLISECONDS = 20;
+const CHARTED_PANEL = 'Median latency in ms, 20 ms RTT between members';
 
 /** The README's table. The ratios of `own` to etcd decide whether a row is a gain or a loss. */
-export function headlineLines(runs: Runs): readonly string[] {
+export function headlineLines(runs: Samples): readonly string[] {
 	const rows = SECTIONS.flatMap(({ title, rows }) =>
 		rows.flatMap(({ step, headline }) => {
 			if (headline === undefined) {
@@ -48,7 +46,7 @@ export function headlineLines(runs: Runs): readonly string[] {
 	return table(['', 'Measurement', 'etcd', 'quorate'], sorted);
 }
 
-export function sectionLines(runs: Runs): readonly string[] {
+export function sectionLines(runs: Samples): readonly string[] {
 	const head = ['Conditions', 'Metric', 'etcd', '`own`', '`single`', '`own` / etcd', '`single` / etcd'];
 	return SECTIONS.flatMap(({ title, rows }) => {
 		const cells = rows.flatMap((row) => cellsOf(runs, row));
@@ -62,11 +60,9 @@ export function sourceLines(cases: readonly RecordedCase[]): readonly string[] {
 	return groups.map(([source, group]) => (groups.length === 1 ? `${source}.` : `* ${source}: ${group.map(({ name }) => `\`${name}\``).join(', ')}.`));
 }
 
-export function latencyChart(runs: Runs): string {
-	const samples = CHARTED.flatMap(({ step, figure, at, title }) =>
-		COMPARED.map((system) => ({ system, rtt: CHARTED_RTT_MILLISECONDS, at, title, milliseconds: medianOf(runs, step, figure, system) })),
-	);
-	return drawOverview(samples, COMPARED);
+export function latencyChart(runs: Samples): string {
+	const rows = CHARTED.map(({ label, step, figure }) => ({ label, values: COMPARED.map((system) => medianOf(runs, step, figure, system)) }));
+	return drawBars([{ heading: CHARTED_PANEL, rows }], COMPARED);
 }
 
 function describeSource({ machine, etcd }: RecordedCase): string {
@@ -77,7 +73,7 @@ export function describeHost({ cores, cpu, memoryGiB, kernel, filesystem, node }
 	return `on ${cores} cores (${cpu}), ${memoryGiB} GiB of memory, Linux ${kernel}, ${filesystem} and Node ${node}`;
 }
 
-function cellsOf(runs: Runs, { step, conditions, figures }: Row): readonly (readonly string[])[] {
+function cellsOf(runs: Samples, { step, conditions, figures }: Row): readonly (readonly string[])[] {
 	const rows = figures.map((figure) => {
 		const medians = COMPARED.map((system) => showNumber(medianOf(runs, step, figure, system)));
 		const ratios = ['own', 'single'].map((system) => spread(ratiosOf(runs, { step, figure, system }, { step, figure, system: 'etcd' })));
@@ -85,8 +81,8 @@ function cellsOf(runs: Runs, { step, conditions, figures }: Row): readonly (read
 		return [FIGURES[figure].join(', '), ...medians, ...shown];
 	});
 	const counters = {
-		'failed requests in all runs': ({ errors = {} }: Run): number => sum(Object.values(errors)),
-		'unfinished lists in all runs': ({ lists = [] }: Run): number => lists.filter(({ outcome }) => outcome !== 'complete').length,
+		'failed requests in all runs': ({ errors = {} }: Measurement): number => sum(Object.values(errors)),
+		'unfinished lists in all runs': ({ lists = [] }: Measurement): number => lists.filter(({ outcome }) => outcome !== 'complete').length,
 	};
 	for (const [label, count] of Object.entries(counters)) {
 		const totals = COMPARED.map((system) => sum(samplesOf(runs, { step, system }).map(count)));
@@ -97,7 +93,7 @@ function cellsOf(runs: Runs, { step, conditions, figures }: Row): readonly (read
 	return rows.map((row, i) => [i === 0 ? conditions : '', ...row]);
 }
 
-function verdictOf(runs: Runs, step: string, figure: Figure): (typeof VERDICTS)[number] {
+function verdictOf(runs: Samples, step: string, figure: Figure): (typeof VERDICTS)[number] {
 	const ratios = ratiosOf(runs, { step, figure, system: 'own' }, { step, figure, system: 'etcd' });
 	const { min, median, max } = spread(figure === 'throughput' ? ratios : ratios.map((ratio) => 1 / ratio));
 	if (min > 1 && median >= SIMILAR_FACTOR) {
@@ -106,7 +102,7 @@ function verdictOf(runs: Runs, step: string, figure: Figure): (typeof VERDICTS)[
 	return max < 1 && median <= 1 / SIMILAR_FACTOR ? 'Losses' : 'Similar';
 }
 
-export function medianOf(runs: Runs, step: string, figure: Figure, system: string): number {
+export function medianOf(runs: Samples, step: string, figure: Figure, system: string): number {
 	const values = valuesOf(runs, { step, system, figure });
 	if (values.length === 0) {
 		throw new Error(`the recorded runs of ${step} on ${system} have no ${figure}: measure that case again`);

@@ -4,8 +4,8 @@ import { join, resolve } from 'node:path';
 import { MemberSet } from '../../test/support/members/member-set.ts';
 import type { DelayStats } from '../../test/support/network/delayed-pipe.ts';
 import { freePorts } from '../../test/support/network/free-ports.ts';
-import { type Link, seededRandom } from '../../test/support/network/link-delay.ts';
-import type { PacketNetwork } from '../../test/support/network/packet-network.ts';
+import { type Link, NO_DELAY, seededRandom } from '../../test/support/network/link-delay.ts';
+import type { PacketNetwork, Shape } from '../../test/support/network/packet-network.ts';
 import { Relay } from '../../test/support/network/relay.ts';
 import { BenchMember, type MemberOptions, programOf } from './member.ts';
 import { ownerOf } from './socket-owner.ts';
@@ -17,7 +17,9 @@ export interface Layout {
 	readonly members?: number;
 	/** `directory` is the parent of the member's data directory. */
 	readonly member?: (index: number) => Pick<MemberOptions, 'flags' | 'env' | 'cgroups'> & { readonly directory?: string; readonly system?: string };
-	/** Adds the proxies. It is called for every chunk, so a link can change. */
+	/** Adds proxies between the members, which follow `shape`. */
+	readonly hasProxies?: boolean;
+	/** Adds proxies that follow this function instead. It is called for every chunk, so a link can change. */
 	readonly link?: (pair: readonly [number, number]) => Link;
 	/** Connects the members by a packet network instead of proxies. It needs root. */
 	readonly hasPackets?: boolean;
@@ -49,10 +51,14 @@ export class BenchCluster extends MemberSet<BenchMember> {
 	protected override readonly statusDeadlineMs = STATUS_DEADLINE_MS;
 	/** One for each dialed member, with its links by the index of the dialing member. */
 	readonly #proxies: { readonly proxy: Relay; readonly links: readonly (() => Link)[] }[] = [];
+	#link = NO_DELAY;
+	/** The member whose links differ from the others. */
+	#exception: { readonly index: number; readonly link: Link } | null = null;
 
 	/** The cluster closes the network when it shuts down. */
 	static async start(options: ClusterOptions, network: PacketNetwork | null = null): Promise<BenchCluster> {
 		const { members: count = 1, link, volume, dataRoot, seed = 1 } = options;
+		const hasProxies = options.hasProxies === true || link !== undefined;
 		const volumes = volume === undefined ? [] : Array.from({ length: count }, () => new Volume(volume));
 		mkdirSync(dataRoot, { recursive: true });
 		const root = mkdtempSync(resolve(dataRoot, 'cluster-'));
@@ -67,7 +73,7 @@ export class BenchCluster extends MemberSet<BenchMember> {
 				enter,
 				clientPort,
 				peerPort,
-				peerUrl: `${scheme}://${address}:${link === undefined ? peerPort : proxyPort}`,
+				peerUrl: `${scheme}://${address}:${hasProxies ? proxyPort : peerPort}`,
 			};
 		});
 		const founders = addresses.slice(0, options.hasJoiner === true ? -1 : count);
@@ -81,8 +87,8 @@ export class BenchCluster extends MemberSet<BenchMember> {
 		cluster.network = network;
 		cluster.volumes = volumes;
 		try {
-			if (link !== undefined) {
-				await cluster.#openProxies(link, { host, seed });
+			if (hasProxies) {
+				await cluster.#openProxies(link ?? ((pair) => cluster.#linkOf(pair)), { host, seed });
 			}
 			await startAll(members.slice(0, founders.length));
 		} catch (error) {
@@ -107,6 +113,20 @@ export class BenchCluster extends MemberSet<BenchMember> {
 			throw new Error(`the cluster has no member ${index}`);
 		}
 		return member;
+	}
+
+	/** Replaces the shape of all links, or of the links of one member. The proxies have no bandwidth limit. */
+	async shape(shape: Shape, member?: BenchMember): Promise<void> {
+		const link = { ...NO_DELAY, ...shape };
+		if (member === undefined) {
+			this.#link = link;
+		}
+		this.#exception = member === undefined ? null : { index: this.members.indexOf(member), link };
+		await this.network?.shape(shape, this.#exception === null ? {} : { host: this.#exception.index });
+	}
+
+	get hasProxies(): boolean {
+		return this.#proxies.length > 0;
 	}
 
 	delayDisks(milliseconds: number): void {
@@ -148,6 +168,10 @@ export class BenchCluster extends MemberSet<BenchMember> {
 		for (const volume of this.volumes) {
 			volume.remove();
 		}
+	}
+
+	#linkOf(pair: readonly number[]): Link {
+		return this.#exception !== null && pair.includes(this.#exception.index) ? this.#exception.link : this.#link;
 	}
 
 	async #openProxies(link: NonNullable<Layout['link']>, { host, seed }: { readonly host: string; readonly seed: number }): Promise<void> {

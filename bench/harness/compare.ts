@@ -38,7 +38,7 @@ export function compareFiles(args: readonly string[]): void {
 
 function read(path: string): Samples {
 	// A failover without any write took infinitely long, which JSON stores as null.
-	const file = JSON.parse(readFileSync(path, 'utf8'), (key, value) => (key === 'firstWrite' ? (value ?? Number.POSITIVE_INFINITY) : value));
+	const file = JSON.parse(readFileSync(path, 'utf8'), (key, value) => (key === 'longestGap' ? (value ?? Number.POSITIVE_INFINITY) : value));
 	if (file?.samples?.[0]?.step === undefined) {
 		throw new Error(`${path} has no runs that can be compared`);
 	}
@@ -47,7 +47,9 @@ function read(path: string): Samples {
 
 /** Compares the series that both files have, in the order of the first file. */
 export function compare(first: Samples, second: Samples): readonly Difference[] {
-	const all = first.samples.flatMap(({ step, system, figures }) => keysOf(figures).map((figure) => ({ step, system, figure })));
+	const all = first.samples.flatMap(({ step, system, figures }) =>
+		keysOf(FIGURES).flatMap((figure) => (figure in figures ? [{ step, system, figure }] : [])),
+	);
 	const distinct = [...new Map(all.map((series) => [JSON.stringify(series), series])).values()];
 	return distinct.flatMap((series) => {
 		if (series.system === REFERENCE || valuesOf(second, series).length === 0) {

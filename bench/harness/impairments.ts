@@ -1,4 +1,5 @@
 /** The options that give a benchmark a real bad network or a disk with latency. They need root. */
+import type { Shape } from '../../test/support/network/packet-network.ts';
 import type { BenchCluster, Layout } from './cluster.ts';
 import { number, type Values } from './options.ts';
 
@@ -17,8 +18,13 @@ export function layoutFor({ rtt, loss, jitter, megabits, diskLatency }: Impairme
 	return { hasPackets: (rtt ?? loss ?? jitter ?? megabits) !== null, ...(diskLatency !== null && { volume: { hasLatency: true } }) };
 }
 
+/** Has only the fields whose options were given. */
+export function shapeFor({ loss, jitter, megabits }: Impairments): Shape {
+	return { ...(loss !== null && { loss: loss / 100 }), ...(jitter !== null && { jitter }), ...(megabits !== null && { megabits }) };
+}
+
 /** A cluster starts without its impairments, so that it can be filled quickly. */
-export async function impair(cluster: BenchCluster, { rtt, loss, jitter, megabits, diskLatency }: Impairments): Promise<void> {
-	await cluster.network?.shape({ roundTrip: rtt ?? 0, loss: (loss ?? 0) / 100, jitter: jitter ?? 0, megabits: megabits ?? 0 });
-	cluster.delayDisks(diskLatency ?? 0);
+export async function impair(cluster: BenchCluster, options: Impairments): Promise<void> {
+	await cluster.shape({ roundTrip: options.rtt ?? 0, ...shapeFor(options) });
+	cluster.delayDisks(options.diskLatency ?? 0);
 }

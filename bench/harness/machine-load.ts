@@ -4,8 +4,8 @@ import type { Sample } from './sample.ts';
 import type { Session, Timing } from './session.ts';
 
 export interface SampleWithLoad extends Sample {
-	/** The share of all cores' time that was not idle. Older result files lack it, as do steps that wait for an event. */
-	readonly busyPercent?: number;
+	/** The share of all cores' time that was not idle. */
+	readonly busyPercent: number;
 }
 
 export async function measureWithLoad(session: Session, load: string, timing: Timing): Promise<SampleWithLoad> {

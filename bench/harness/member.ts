@@ -14,7 +14,6 @@ import { readTls, untilHealthy } from './health.ts';
 
 export const LAUNCHER = 'dist/src/cli/launcher.js';
 export const WAIT_SECONDS_MAX = 7_200;
-const THREAD_NAMES = join(import.meta.dirname, 'thread-names.cjs');
 /** The only non-default setting, so that a long benchmark does not hit NOSPACE. */
 const QUOTA_BYTES = 8 * 2 ** 30;
 
@@ -136,19 +135,11 @@ function specOf(options: MemberOptions, addresses: MemberAddresses, program: Pro
 		...program,
 		...flagsOf(addresses, { flags }, formatInitialCluster(isFounder ? founders : [...founders, options])),
 		...(tlsFiles ? tlsFlags(tlsFiles) : []),
-		...[...(options.flags ?? []), ...wordsOf(system).slice(1)].map((flag) => (isOtherCheckout(system) ? withOldName(flag) : flag)),
+		...(options.flags ?? []),
+		...wordsOf(system).slice(1),
 	];
 	const env = { ...(process.env as Record<string, string>), ...options.env };
 	return { name, command, args, env, logFile: join(directory, 'log'), isReady: (line) => line.includes('ready to serve client requests') };
-}
-
-function isOtherCheckout(system: string): boolean {
-	return /^\s*\S+@/.test(system);
-}
-
-/** Every release accepts --api-lanes and --watch-lanes, but the oldest ones have no other names for them. */
-function withOldName(flag: string): string {
-	return flag.replace(/^--(api|watch)-workers/, '--$1-lanes');
 }
 
 function wordsOf(system: string): readonly string[] {
@@ -169,8 +160,7 @@ export async function programOf(system: string): Promise<Program> {
 		return [program];
 	}
 	const [placement = '', checkout = '.'] = name.split('@');
-	const preload = isOtherCheckout(system) ? ['--require', THREAD_NAMES] : [];
-	return [process.execPath, ...preload, resolve(checkout, LAUNCHER), ...(placement === 'quorate' ? [] : ['--placement', placement])];
+	return [process.execPath, resolve(checkout, LAUNCHER), ...(placement === 'quorate' ? [] : ['--placement', placement])];
 }
 
 function tlsFlags({ cert, key, ca }: TlsFiles): readonly string[] {

@@ -34,7 +34,7 @@ export function parseOptions<T extends Table>(usage: string, table: T, args: rea
 		console.log(`npm run bench -- ${usage}\n${describeOptions(table)}`);
 		process.exit(0);
 	}
-	const misplaced = ['target', 'endpoints'].find((name) => !(name in table) && args.some((arg) => arg.split('=')[0] === `--${name}`));
+	const misplaced = ['target', 'endpoints'].find((name) => args.some((arg) => arg.split('=')[0] === `--${name}`));
 	if (misplaced !== undefined) {
 		throw new Error(`this benchmark starts its own servers, and has no --${misplaced}. ${RUNNING_CLUSTER_HINT}`);
 	}
@@ -44,7 +44,7 @@ export function parseOptions<T extends Table>(usage: string, table: T, args: rea
 	return Object.fromEntries(Object.entries(table).map(([key, { read }]) => [key, read(given(key), `--${nameOf(key)}`)])) as Values<T>;
 }
 
-export function describeOptions(table: Table): string {
+function describeOptions(table: Table): string {
 	const lines = flagsOf(table).map(({ name, argument, about }) => `  ${`--${name} ${argument ?? ''}`.padEnd(23)}${about}`);
 	return lines.join('\n');
 }

@@ -40,12 +40,14 @@ export class Report {
 	readonly progress = new Progress(process.stdout);
 	readonly samples: Measurement[] = [];
 	readonly verdicts: Verdict[] = [];
+	/** The runs that ended early, each with its reason. */
+	readonly failures: string[] = [];
 	readonly #content: object;
 
 	constructor(head: Report['head'], path: string) {
 		this.head = head;
 		this.path = path;
-		this.#content = { ...head, verdicts: this.verdicts, samples: this.samples };
+		this.#content = { ...head, verdicts: this.verdicts, failures: this.failures, samples: this.samples };
 	}
 
 	/** Measures each system in turn, `runs` times, and prints the step. A system is given by its name, or as an object with a name. */

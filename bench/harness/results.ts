@@ -2,9 +2,11 @@
 import { keysOf } from './options.ts';
 import { FIGURES, type Figure, type Sample, showNumber } from './sample.ts';
 
-export interface Measured extends Pick<Sample, 'figures'>, Partial<Pick<Sample, 'errors' | 'threads'>> {
+export interface Measured extends Pick<Sample, 'figures'>, Partial<Pick<Sample, 'errors' | 'threads' | 'lists'>> {
 	/** Printed below the figures. */
 	readonly notes?: readonly string[];
+	/** The figures that the suite compares with the last release. */
+	readonly guarded?: readonly Figure[];
 }
 
 /** One run of one step on one system. Runs with the same number were consecutive, so noise on the machine affected them alike. */

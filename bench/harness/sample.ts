@@ -6,7 +6,6 @@ import type { ThreadUsage } from './threads.ts';
 export const FIGURES = {
 	throughput: ['throughput', '/s'],
 	events: ['events', '/s'],
-	knee: ['knee', '/s'],
 	p50: ['p50', 'ms'],
 	p99: ['p99', 'ms'],
 	p999: ['p99.9', 'ms'],
@@ -15,8 +14,10 @@ export const FIGURES = {
 	cachedWriteP50: ['write p50 with a cached WAL', 'ms'],
 	evictedRatio: ['write p50, evicted / cached', ''],
 	writeP99: ['write p99', 'ms'],
+	writeP999: ['write p99.9', 'ms'],
 	getP50: ['get p50', 'ms'],
 	getP99: ['get p99', 'ms'],
+	getP999: ['get p99.9', 'ms'],
 	eventP50: ['event p50', 'ms'],
 	eventP99: ['event p99', 'ms'],
 	list: ['list', 's'],
@@ -36,8 +37,6 @@ export const FIGURES = {
 	lateP99: ['generator lag p99', 'ms'],
 	longestGap: ['longest gap', 'ms'],
 	ready: ['ready after', 's'],
-	firstWrite: ['first write after', 'ms'],
-	linkDelay: ['mean one-way delay', 'ms'],
 	time: ['time', 'ms'],
 	cpuTime: ['total CPU', 'ms'],
 	deviceReads: ['device reads', ''],
@@ -84,8 +83,7 @@ export function toSample({ load, result, threads, anonymousMiB, writtenBytes }: 
 		throughput: result.requests / result.seconds,
 		...latenciesOf(result),
 		...(lists.length > 0 && { list: listSeconds(lists) }),
-		// The costs of a server that the benchmark did not start are unknown.
-		...(threads.length > 0 && costs),
+		...costs,
 		clientCpu: (result.cpuSeconds * 1e6) / Math.max(1, result.requests),
 		...(load.includes('/s') && { lateP99: result.late.p99 }),
 		longestGap: result.longestGap,
@@ -95,10 +93,10 @@ export function toSample({ load, result, threads, anonymousMiB, writtenBytes }: 
 
 export function latenciesOf({ write, get, both, event }: DriverResult): Sample['figures'] {
 	return {
-		...(write.count > 0 && { writeP50: write.p50, writeP99: write.p99 }),
-		...(get.count > 0 && { getP50: get.p50, getP99: get.p99 }),
+		...(write.count > 0 && { writeP50: write.p50, writeP99: write.p99, writeP999: write.p999 }),
+		...(get.count > 0 && { getP50: get.p50, getP99: get.p99, getP999: get.p999 }),
 		...(event.count > 0 && { eventP50: event.p50, eventP99: event.p99 }),
-		...(both.count > 0 && { p50: both.p50, p99: both.p99, max: both.max }),
+		...(both.count > 0 && { p50: both.p50, p99: both.p99, p999: both.p999, max: both.max }),
 	};
 }
 

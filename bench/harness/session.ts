@@ -10,7 +10,7 @@ import { writtenBytes } from './disk-writes.ts';
 import { parseLoad } from './loads.ts';
 import { type BenchMember, WAIT_SECONDS_MAX } from './member.ts';
 import { type Sample, toSample } from './sample.ts';
-import { perRequest, readThreads, type Threads, type ThreadUsage } from './threads.ts';
+import { perRequest, readThreads, type Threads } from './threads.ts';
 
 /** One connection for each API server of a highly available Kubernetes cluster. */
 export const CONNECTIONS = 3;
@@ -194,12 +194,22 @@ export class Session {
 
 	/** Runs a command whose data exists already. `load` only labels the sample. */
 	async observe(load: string, command: Command, onBegin: () => void = () => {}): Promise<Sample> {
-		const writtenBefore = writtenBytes(this.options.dataRoot) ?? Number.NaN;
+		// Counting the bytes syncs the disk, which would block the proxies.
+		const readWritten = (): number => (this.cluster.hasProxies ? null : writtenBytes(this.options.dataRoot)) ?? Number.NaN;
+		const writtenBefore = readWritten();
+		const threads: Record<Mark, Threads> = { begin: new Map(), end: new Map() };
+		const result = await this.driver.run(command, (mark) => {
+			threads[mark] = readThreads(this.#pids);
+			if (mark === 'begin') {
+				onBegin();
+			}
+		});
 		return toSample({
 			load,
-			...(await this.run(command, onBegin)),
+			result,
+			threads: perRequest(threads.begin, threads.end, Math.max(1, result.requests)),
 			anonymousMiB: Math.max(...this.#pids.map((pid) => usageOf([pid]).anonymousMiB)),
-			writtenBytes: (writtenBytes(this.options.dataRoot) ?? Number.NaN) - writtenBefore,
+			writtenBytes: readWritten() - writtenBefore,
 		});
 	}
 
@@ -222,17 +232,5 @@ export class Session {
 			return loaded;
 		});
 		return loaded;
-	}
-
-	/** Unlike `observe`, this does not sync the disk, which would block the link proxies. */
-	async run(command: Command, onBegin: () => void = () => {}): Promise<{ readonly result: DriverResult; readonly threads: readonly ThreadUsage[] }> {
-		const threads: Record<Mark, Threads> = { begin: new Map(), end: new Map() };
-		const result = await this.driver.run(command, (mark) => {
-			threads[mark] = readThreads(this.#pids);
-			if (mark === 'begin') {
-				onBegin();
-			}
-		});
-		return { result, threads: perRequest(threads.begin, threads.end, Math.max(1, result.requests)) };
 	}
 }

@@ -1,14 +1,13 @@
 /** The cases in which the leader is repeatedly killed, paused or cut off, while the clients use the followers. */
 
 import { median } from '../../test/support/median.ts';
-import { type Link, NO_DELAY } from '../../test/support/network/link-delay.ts';
-import type { Layout } from '../harness/cluster.ts';
+import type { Shape } from '../../test/support/network/packet-network.ts';
 import type { BenchMember } from '../harness/member.ts';
 import { secondsOf } from '../harness/session.ts';
 import { atLeast, atMost, audit, countOf, merged, pauses, type Recording, type Report, type Span } from './evaluate.ts';
-import { type Case, type Context, type Evaluate, hold, type Load, now, TIMEOUT_SECONDS, type Trial, withTrial } from './trial.ts';
+import { type Case, type Context, type Evaluate, hold, type Load, now, type Trial, withTrial } from './trial.ts';
 
-interface Fault {
+export interface Fault {
 	begin(trial: Trial, leader: BenchMember): unknown;
 	end(trial: Trial, leader: BenchMember): Promise<void>;
 }
@@ -23,8 +22,7 @@ const ATTEMPTS_MAX = 5;
 /** etcd holds a lost proposal for 7 s and then fails it. A request that is still in flight after this time is one of those. */
 const ETCD_DRAIN_SECONDS = 0.3;
 /** A lost machine stays away for longer than any default election timeout. A leader that returns sooner has only stalled (noise.ts). */
-export const LOST_SECONDS = 3;
-const CUT = { ...NO_DELAY, isCut: true };
+const LOST_SECONDS = 3;
 
 export const KILL: Fault = {
 	begin: (_, leader) => leader.kill(),
@@ -40,37 +38,31 @@ const PAUSE: Fault = {
 	},
 };
 
-export const FAILOVER_CASES: readonly Case[] = [
-	{
-		name: 'kill',
-		about: 'the leader is killed',
-		hasEtcd: true,
-		measure: (context) => measure(context, KILL, {}),
-	},
-	{ name: 'pause', about: 'the leader is paused', hasEtcd: true, measure: (context) => measure(context, PAUSE, {}) },
-	{ name: 'cut', about: 'the leader is cut off from the other members', hasEtcd: true, measure: measureCuts },
-];
-
-function measureCuts(context: Context): Promise<Evaluate> {
-	let isolated: number | null = null;
-	const fault: Fault = {
-		begin: ({ cluster }, leader) => {
-			isolated = cluster.members.indexOf(leader);
-		},
+/** The cluster needs proxies or a packet network. All its links have the shape `link` afterward. */
+export function cutOff(link: Shape): Fault {
+	return {
+		begin: ({ cluster }, leader) => cluster.shape({ isCut: true }, leader),
 		end: async (trial) => {
 			await Promise.all([trial.drain(), hold(LOST_SECONDS)]);
-			isolated = null;
+			await trial.cluster.shape(link);
 		},
 	};
-	return measure(context, fault, { link: (pair) => (isolated !== null && pair.includes(isolated) ? CUT : linkOf(context)) });
 }
 
-function linkOf({ rtt }: Context): Link {
-	return { ...NO_DELAY, roundTrip: rtt };
-}
+export const FAILOVER_CASES: readonly Case[] = [
+	{ name: 'kill', about: 'the leader is killed', hasEtcd: true, measure: (context) => measure(context, KILL) },
+	{ name: 'pause', about: 'the leader is paused', hasEtcd: true, measure: (context) => measure(context, PAUSE) },
+	{
+		name: 'cut',
+		about: 'the leader is cut off from the other members',
+		hasEtcd: true,
+		measure: (context) => measure(context, cutOff({ roundTrip: context.rtt }), { hasProxies: true }),
+	},
+];
 
-function measure(context: Context, fault: Fault, layout: Layout): Promise<Evaluate> {
-	return withTrial(context, { ...(context.rtt > 0 && { link: () => linkOf(context) }), ...layout, members: 3 }, async (trial) => {
+function measure(context: Context, fault: Fault, layout = { hasProxies: context.rtt > 0 }): Promise<Evaluate> {
+	return withTrial(context, { ...layout, members: 3 }, async (trial) => {
+		await trial.cluster.shape({ roundTrip: context.rtt });
 		await loadFollowers(trial, mixedLoad);
 		const warmUpSeconds = await secondsOf(() => trial.untilTuned(context));
 		const firstTimeout = await trial.electionTimeout();
@@ -99,6 +91,7 @@ export function mixedLoad(members: readonly BenchMember[]): readonly Load[] {
 	];
 }
 
+/** Injects the fault into the leader while the followers have the load, and ends the fault once there is a new leader. */
 export async function failOver(trial: Trial, fault: Fault, loadOf: (followers: readonly BenchMember[]) => readonly Load[]): Promise<Failover> {
 	const leader = await loadFollowers(trial, loadOf);
 	const { raftTerm } = await leader.client.status();
@@ -117,7 +110,7 @@ export async function loadFollowers(trial: Trial, loadOf: (followers: readonly B
 	for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
 		const leader = await cluster.leader();
 		await trial.send(...loadOf(cluster.members.filter((member) => member !== leader)));
-		await Promise.all([trial.drain(leader.options.system === 'etcd' ? ETCD_DRAIN_SECONDS : TIMEOUT_SECONDS), hold(STEADY_SECONDS)]);
+		await Promise.all([trial.drain(leader.options.system === 'etcd' ? ETCD_DRAIN_SECONDS : trial.timeoutSeconds), hold(STEADY_SECONDS)]);
 		if ((await cluster.leader()) === leader) {
 			return leader;
 		}

@@ -7,7 +7,7 @@ import { must } from '../../src/base/assert.ts';
 import { type Command, Driver, type DriverResult } from '../../test/support/loads/driver.ts';
 import { median } from '../../test/support/median.ts';
 import { limitProcess } from '../../test/support/processes/cpu-limits.ts';
-import { SLOW } from '../disk/cases.ts';
+import { SLOW } from '../disk/mix.ts';
 import type { BenchCluster, Layout } from '../harness/cluster.ts';
 import { PAGE_SIZE } from '../harness/loads.ts';
 import { sum } from '../harness/sample.ts';

@@ -48,7 +48,7 @@ export interface Load {
 const CLIENTS = 20;
 const TUNING_SECONDS_MAX = 120;
 /** Longer than the request timeout of both servers, so that a failure is the server's. */
-export const TIMEOUT_SECONDS = 20;
+const TIMEOUT_SECONDS = 20;
 
 export function withTrial<T>(context: Context, layout: Layout, work: (trial: Trial) => Promise<T>): Promise<T> {
 	const { dataRoot, seed } = context;
@@ -59,21 +59,23 @@ export function withTrial<T>(context: Context, layout: Layout, work: (trial: Tri
 
 export class Trial {
 	readonly cluster: BenchCluster;
+	readonly timeoutSeconds: number;
 	readonly #driver: Driver;
 
-	constructor({ cluster, driver }: Session) {
+	constructor({ cluster, driver }: Pick<Session, 'cluster' | 'driver'>, timeoutSeconds = TIMEOUT_SECONDS) {
 		this.cluster = cluster;
+		this.timeoutSeconds = timeoutSeconds;
 		this.#driver = driver;
 	}
 
 	/** Replaces the load. The requests in flight continue. */
 	async send(...loads: readonly Load[]): Promise<void> {
 		const routes = loads.map(({ members, ...load }) => ({ ...load, endpoints: members.map(({ endpoint }) => endpoint) }));
-		await this.#driver.run({ mode: 'route', routes, clients: CLIENTS, timeout: TIMEOUT_SECONDS });
+		await this.#driver.run({ mode: 'route', routes, clients: CLIENTS, timeout: this.timeoutSeconds });
 	}
 
 	/** Waits for the requests that are in flight now. */
-	async drain(seconds = TIMEOUT_SECONDS): Promise<void> {
+	async drain(seconds = this.timeoutSeconds): Promise<void> {
 		await this.#driver.run({ mode: 'drain', seconds });
 	}
 
@@ -103,7 +105,7 @@ export class Trial {
 		// The last pause of the measured time must be able to end with an acknowledged put.
 		await hold(1);
 		const { endpoint } = await this.cluster.leader();
-		return this.#driver.run<Recording>({ mode: 'history', endpoints: [endpoint], timeout: TIMEOUT_SECONDS });
+		return this.#driver.run<Recording>({ mode: 'history', endpoints: [endpoint], timeout: this.timeoutSeconds });
 	}
 
 	/** Returns the leader's term. */

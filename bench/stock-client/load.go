@@ -42,14 +42,12 @@ type load struct {
 	newest  atomic.Int64
 	mutex   sync.Mutex
 	samples []sample
-	// The parent context of the requests.
-	requests context.Context
 	// Called between the requests of a closed loop, and not timed.
 	afterEach func()
 }
 
 func newLoad(c command) *load {
-	l := &load{command: c, begin: time.Now().Add(seconds(c.Warmup)), requests: context.Background(), afterEach: func() {}}
+	l := &load{command: c, begin: time.Now().Add(seconds(c.Warmup)), afterEach: func() {}}
 	l.ctx, l.cancel = context.WithDeadline(context.Background(), l.begin.Add(seconds(c.Seconds)))
 	return l
 }
@@ -57,12 +55,6 @@ func newLoad(c command) *load {
 // run returns when every request has its response or has timed out.
 func (d *driver) run(l *load, send request) {
 	var group sync.WaitGroup
-	if l.Drain != nil {
-		// A deadline would be sent to the server, which could then shed the last requests.
-		ctx, cancel := context.WithCancel(l.requests)
-		time.AfterFunc(seconds(l.Warmup+l.Seconds+*l.Drain), cancel)
-		l.requests = ctx
-	}
 	if l.Rate > 0 {
 		group.Go(func() { d.openLoop(l, send, &group) })
 	} else {
@@ -116,7 +108,7 @@ func (d *driver) openLoop(l *load, send request, group *sync.WaitGroup) {
 }
 
 func (l *load) measure(send request, client *clientv3.Client, random *rand.Rand, due time.Time) {
-	ctx, cancel := context.WithTimeout(l.requests, seconds(l.Timeout))
+	ctx, cancel := context.WithTimeout(context.Background(), seconds(l.Timeout))
 	defer cancel()
 	s := sample{due: due, sent: time.Now()}
 	s.outcome = send(ctx, client, random)

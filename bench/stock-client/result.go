@@ -10,6 +10,7 @@ type latency struct {
 	Count int     `json:"count"`
 	P50   float64 `json:"p50"`
 	P99   float64 `json:"p99"`
+	P999  float64 `json:"p999"`
 	Max   float64 `json:"max"`
 }
 
@@ -35,8 +36,6 @@ type result struct {
 	LongestGap float64        `json:"longestGap"`
 	Errors     map[string]int `json:"errors"`
 	CPUSeconds float64        `json:"cpuSeconds"`
-	// The requests that were scheduled in the measured interval: see TimedRequest in driver.ts.
-	Timeline [][3]any `json:"timeline,omitempty"`
 }
 
 func (l *load) summarize() result {
@@ -52,9 +51,6 @@ func (l *load) summarize() result {
 		}
 		if !l.isMeasured(s.due) {
 			continue
-		}
-		if l.HasTimeline {
-			r.Timeline = append(r.Timeline, [3]any{s.due.UnixMicro(), s.done.Sub(s.due).Microseconds(), s.err == nil})
 		}
 		late = append(late, s.sent.Sub(s.due))
 		if s.isWrite {
@@ -79,7 +75,7 @@ func percentiles(times []time.Duration) latency {
 	at := func(share float64) float64 {
 		return milliseconds(times[min(int(share*float64(len(times))), len(times)-1)])
 	}
-	return latency{Count: len(times), P50: at(0.5), P99: at(0.99), Max: at(1)}
+	return latency{Count: len(times), P50: at(0.5), P99: at(0.99), P999: at(0.999), Max: at(1)}
 }
 
 func milliseconds(d time.Duration) float64 {

@@ -1,132 +1,104 @@
-/** The cases of the suite. A case defines a cluster per system, and the sequence of loads that it gets in each run. */
+/** The cases of the suite. Each step names the figures that must not regress. */
 import type { Figure } from '../harness/sample.ts';
-import { CONNECTIONS, MANY_CONNECTIONS } from '../harness/session.ts';
+import { MANY_CONNECTIONS } from '../harness/session.ts';
+import { KILL } from '../leadership/failover.ts';
+import type { Case, Step } from '../runner/case.ts';
+import { leaderFails } from '../runner/failover.ts';
+import { compacted, inOrder, load, restarted } from '../runner/steps.ts';
+import { RELEASES } from '../runner/systems.ts';
+import { timeKubeApiserver } from './kube-apiserver.ts';
+import { RUNS_MIN } from './regressions.ts';
 
-/** Each placement is followed by the same placement of the baseline, which is an older checkout. */
-export const SYSTEMS = ['etcd', 'own', 'baseline-own', 'single', 'baseline'] as const;
-export type SystemName = (typeof SYSTEMS)[number];
+/** These cases run only if --cases names them. */
+export const OPTIONAL_CASES: readonly string[] = ['workers', 'workers-mix'];
 
-export interface Step {
-	readonly name: string;
-	/** In the syntax of `npm run bench -- load`. THIRD stands for a third of the rate that etcd reached in the step `full` of the same run. */
-	readonly load: string;
-	/** Both in seconds. */
-	readonly warmup: number;
-	readonly seconds: number;
-	/** An untimed preparation. `compact` drops the history of earlier loads, which is longer on a faster system. */
-	readonly before?: 'restart' | 'compact';
-	readonly during?: 'kill-leader' | 'start-kube-apiserver';
-}
-
-export interface Case {
-	readonly name: string;
-	readonly title: string;
-	readonly members: number;
-	readonly hasTls: boolean;
-	readonly systems: readonly SystemName[];
-	readonly connections: number;
-	/** The seconds for which each load runs once before the first run. If null, every run gets a new cluster instead. */
-	readonly warmUp: Readonly<Record<string, number>> | null;
-	/** Additional flags for `own`. */
-	readonly ownFlags: string;
-	/** If true, the case runs only if --cases names it. */
-	readonly isOptional: boolean;
-	readonly steps: readonly Step[];
-}
-
-const DEFAULTS = { members: 1, hasTls: false, connections: CONNECTIONS, systems: SYSTEMS, ownFlags: '', isOptional: false };
+const DEFAULTS = { systems: ['etcd', ...RELEASES], runs: RUNS_MIN, isSequence: true };
 const SECURED = { ...DEFAULTS, members: 3, hasTls: true };
-const WORKERS = { ...DEFAULTS, ownFlags: '--api-workers 8', isOptional: true };
-const FULL = { name: 'full', load: 'mix@full', warmup: 0.3, seconds: 5 };
-const THIRD: Step = { name: 'third', load: 'mix@THIRD/s', warmup: 0.3, seconds: 10, before: 'compact' };
-const PUT_100 = { name: 'put-100', load: 'put@100', warmup: 0.2, seconds: 3 };
-const PUT_1 = { name: 'put-1', load: 'put@1', warmup: 0.2, seconds: 3 };
-const KUBE: Step = {
-	name: 'kube',
-	load: 'pod-updates@500/s',
-	warmup: 0,
-	seconds: 60,
-	during: 'start-kube-apiserver',
-};
+const MIX_FIGURES: readonly Figure[] = ['writeP99', 'getP99', 'eventP50', 'eventP99', 'list', 'cpu', 'memory'];
+const PACED_MIX_FIGURES: readonly Figure[] = ['writeP50', ...MIX_FIGURES];
+const FULL_MIX = guarding(['throughput', ...MIX_FIGURES], load('mix@full', 5));
+const PUTS = { 'put-100': closedLoop('put@100'), 'put-1': closedLoop('put@1') };
 
-export const CASES: readonly Case[] = [
-	{ ...DEFAULTS, name: 'mix-one', title: 'The Kubernetes mix, one member', warmUp: { 'mix@full': 8 }, steps: [FULL, THIRD, KUBE] },
-	{ ...SECURED, name: 'mix-three', title: 'The Kubernetes mix, three members with mutual TLS', warmUp: { 'mix@full': 15 }, steps: [FULL, THIRD] },
-	{
-		...SECURED,
-		name: 'start',
-		title: 'The mix at 300 requests per second after a restart, three members with mutual TLS',
-		warmUp: {},
-		steps: afterRestart('mix@300/s'),
-	},
-	{
-		...DEFAULTS,
-		name: 'start-idle',
-		title: '300 puts per second after a restart, one member with a small store',
-		warmUp: {},
-		steps: afterRestart('put@300/s'),
-	},
-	{
-		...DEFAULTS,
-		name: 'one',
-		title: 'Puts, one member',
-		warmUp: { 'put@100': 4, 'put@1+watch': 3 },
-		steps: [PUT_100, PUT_1, { ...PUT_1, name: 'put-1-watch', load: 'put@1+watch' }],
-	},
-	{ ...DEFAULTS, name: 'three', title: 'Puts, three members', members: 3, warmUp: { 'put@100': 10, 'put@1': 3 }, steps: [PUT_100, PUT_1] },
-	{
-		...WORKERS,
-		name: 'workers',
-		title: 'Puts and gets with eight API workers',
-		systems: ['own', 'single'],
-		connections: MANY_CONNECTIONS,
-		warmUp: { 'put@1000': 8, 'get@1000': 5 },
-		steps: [
-			{ name: 'put', load: 'put@1000', warmup: 0.2, seconds: 3 },
-			{ name: 'get', load: 'get@1000', warmup: 0.2, seconds: 3 },
-		],
-	},
-	{ ...WORKERS, name: 'workers-mix', title: 'The mix with eight API workers', systems: ['own'], warmUp: { 'mix@full': 8 }, steps: [FULL] },
-	{
-		...DEFAULTS,
-		name: 'values',
-		title: 'Cached reads, cold reads and large values, one member',
-		warmUp: null,
-		steps: [
-			{ name: 'get', load: 'get@100', warmup: 1.5, seconds: 3 },
-			{ name: 'cold-get', load: 'cold-get@100', warmup: 0.1, seconds: 1 },
-			{ name: 'large-put', load: 'large-put@4', warmup: 0.5, seconds: 3 },
-			{ name: 'large-get', load: 'large-get@4', warmup: 0.2, seconds: 3 },
-		],
-	},
-	{
-		...DEFAULTS,
-		name: 'fail-over',
-		title: 'Failover with the default election timeout, three members',
-		members: 3,
-		warmUp: null,
-		steps: [{ name: 'kill', load: 'put@200/s', warmup: 0.3, seconds: 3, during: 'kill-leader' }],
-	},
-];
-
-/** The figures of a step that are compared with the baseline. */
-export function figuresOf({ load, during }: Step): readonly Figure[] {
-	if (during !== undefined) {
-		return [during === 'kill-leader' ? 'longestGap' : 'ready'];
-	}
-	if (load.startsWith('mix')) {
-		const pace: Figure = load.endsWith('/s') ? 'writeP50' : 'throughput';
-		return [pace, 'writeP99', 'getP99', 'eventP50', 'eventP99', 'list', 'cpu', 'memory'];
-	}
-	if (load.endsWith('/s')) {
-		return ['writeP50', 'writeP99', 'cpu'];
-	}
-	return ['throughput', 'writeP99', 'getP99', 'cpu', 'written'];
+/** `kubeApiserver` is the path of that binary. */
+export function suiteCases(kubeApiserver: string | null): Readonly<Record<string, Case>> {
+	const kube = kubeApiserver === null ? {} : { kube: guarding(['ready'], startsBesideUpdates(kubeApiserver)) };
+	return {
+		'mix-one': { ...DEFAULTS, prepare: warm('mix@full', 8), steps: { ...fullAndThird(), ...kube } },
+		'mix-three': { ...SECURED, prepare: warm('mix@full', 15), steps: fullAndThird() },
+		start: { ...SECURED, ...afterRestart('mix@300/s', PACED_MIX_FIGURES) },
+		'start-idle': { ...DEFAULTS, ...afterRestart('put@300/s', ['writeP50', 'writeP99', 'cpu']) },
+		one: {
+			...DEFAULTS,
+			prepare: inOrder(warm('put@100', 4), warm('put@1+watch', 3)),
+			steps: { ...PUTS, 'put-1-watch': closedLoop('put@1+watch') },
+		},
+		three: { ...DEFAULTS, members: 3, prepare: inOrder(warm('put@100', 10), warm('put@1', 3)), steps: PUTS },
+		workers: {
+			...DEFAULTS,
+			systems: ['own/8', 'single'],
+			connections: MANY_CONNECTIONS,
+			prepare: inOrder(warm('put@1000', 8), warm('get@1000', 5)),
+			steps: { put: closedLoop('put@1000'), get: closedLoop('get@1000') },
+		},
+		'workers-mix': { ...DEFAULTS, systems: ['own/8'], prepare: warm('mix@full', 8), steps: { full: FULL_MIX } },
+		values: {
+			...DEFAULTS,
+			isFresh: true,
+			steps: {
+				get: closedLoop('get@100', 3, 1.5),
+				'cold-get': closedLoop('cold-get@100', 1, 0.1),
+				'large-put': closedLoop('large-put@4', 3, 0.5),
+				'large-get': closedLoop('large-get@4'),
+			},
+		},
+		'fail-over': { ...DEFAULTS, members: 3, isFresh: true, steps: { kill: guarding(['longestGap'], leaderFails(KILL)) } },
+	};
 }
 
-function afterRestart(load: string): readonly Step[] {
-	return [
-		{ name: 'first', load, warmup: 0, seconds: 10, before: 'restart' },
-		{ name: 'later', load, warmup: 0, seconds: 5 },
-	];
+function guarding(guarded: readonly Figure[], step: Step): Step {
+	return async (session, scale) => ({ ...(await step(session, scale)), guarded });
+}
+
+function warm(name: string, seconds: number): Step {
+	return load(name, seconds, 0);
+}
+
+function closedLoop(name: string, seconds = 3, warmup = 0.2): Step {
+	return guarding(['throughput', 'writeP99', 'getP99', 'cpu', 'written'], load(name, seconds, warmup));
+}
+
+/** The mix at full load, and then at a third of the rate that etcd reached. etcd is the first system of each run. */
+function fullAndThird(): Case['steps'] {
+	let rateOfEtcd: number | undefined;
+	const full: Step = async (session, scale) => {
+		const measured = await FULL_MIX(session, scale);
+		if (session.name === 'etcd') {
+			rateOfEtcd = measured.figures.throughput;
+		}
+		return measured;
+	};
+	const third: Step = (session, scale) => {
+		if (rateOfEtcd === undefined) {
+			throw new Error('the step third needs the step full on etcd: list etcd first in --systems, or select other --steps');
+		}
+		return load(`mix@${Math.ceil(rateOfEtcd / 3)}/s`, 10)(session, scale);
+	};
+	return { full, third: guarding(PACED_MIX_FIGURES, compacted(third)) };
+}
+
+function afterRestart(name: string, figures: readonly Figure[]): Pick<Case, 'prepare' | 'steps'> {
+	return {
+		prepare: (session) => session.fill(name),
+		steps: { first: guarding(figures, restarted(load(name, 10, 0))), later: guarding(figures, load(name, 5, 0)) },
+	};
+}
+
+function startsBesideUpdates(kubeApiserver: string): Step {
+	return async (session) => {
+		const [sample, ready] = await Promise.all([
+			session.measure('pod-updates@500/s', { warmup: 0, seconds: 60 }),
+			timeKubeApiserver(kubeApiserver, session).finally(() => session.driver.stopLoad()),
+		]);
+		return { ...sample, figures: { ...sample.figures, ready } };
+	};
 }

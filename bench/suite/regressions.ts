@@ -1,8 +1,6 @@
 /** Compares each placement with the same placement of the baseline, run by run. bench/suite/README.md explains the rule. Pure. */
-import { ratiosOf, type Series, samplesOf, spread } from '../harness/results.ts';
+import { grouped, type Measurement, ratiosOf, type Samples, type Series, samplesOf, spread } from '../harness/results.ts';
 import { FIGURES, type Figure, showNumber } from '../harness/sample.ts';
-import { CASES, figuresOf } from './cases.ts';
-import { errorCount, type Results } from './results.ts';
 
 export interface Verdict extends Series {
 	/** The figure divided by the baseline's, for each run. */
@@ -10,9 +8,9 @@ export interface Verdict extends Series {
 	readonly outcome: 'regression' | 'failed requests' | 'too few runs' | 'noisy' | 'no regression' | 'improvement';
 }
 
-const BASELINES = { own: 'baseline-own', single: 'baseline' };
+const BASELINES = { own: 'old-own', single: 'old-single' };
 /** A sign test at about 3 %: five of five runs must agree, seven of eight, nine of eleven, and so on. */
-const RUNS_MIN = 5;
+export const RUNS_MIN = 5;
 const RUNS_PER_OUTLIER = 3;
 /** A run counts as worse or better beyond this factor. */
 const TOLERANCE = 1.1;
@@ -27,19 +25,22 @@ const WIDER_TOLERANCES: Readonly<Partial<Record<Figure, number>>> = {
 };
 
 /** Skips the figures that were not measured on both builds. */
-export function judge(results: Results): readonly Verdict[] {
-	const steps = CASES.flatMap(({ name, steps }) => steps.map((step) => ({ ...step, name: `${name}/${step.name}` })));
-	return steps.flatMap((step) =>
+export function judge(results: Samples): readonly Verdict[] {
+	return grouped(results.samples, ({ step }) => step).flatMap(([step, [first]]) =>
 		Object.entries(BASELINES).flatMap(([system, baseline]) =>
-			figuresOf(step).flatMap((figure): Verdict[] => {
-				const series = { step: step.name, system, figure };
+			(first?.guarded ?? []).flatMap((figure): Verdict[] => {
+				const series = { step, system, figure };
 				const ratios = ratiosOf(results, series, { ...series, system: baseline }).filter((ratio) => !Number.isNaN(ratio));
 				// The puts during a failover have a short timeout, and may exceed it.
-				const hasErrors = step.during !== 'kill-leader' && errorCount(samplesOf(results, series)) > 0;
+				const hasErrors = figure !== 'longestGap' && samplesOf(results, series).some(hasFailedRequests);
 				return ratios.length === 0 ? [] : [{ ...series, ratios, outcome: hasErrors ? 'failed requests' : outcomeOf(figure, ratios) }];
 			}),
 		),
 	);
+}
+
+function hasFailedRequests({ errors = {}, lists = [] }: Measurement): boolean {
+	return Object.keys(errors).length > 0 || lists.some(({ outcome }) => !['complete', 'unfinished', 'compacted'].includes(outcome));
 }
 
 function outcomeOf(figure: Figure, ratios: readonly number[]): Verdict['outcome'] {
@@ -63,7 +64,10 @@ export function cellsOf({ step, figure, system, ratios, outcome }: Verdict): rea
 }
 
 /** A selection of runs or cases that is too small for the check does not pass it, but is no error. */
-export function conclude(results: Results): { readonly text: string; readonly exitCode: number } {
+export function conclude(
+	results: Samples & { readonly failures: readonly string[] },
+	baseline: string,
+): { readonly text: string; readonly exitCode: number } {
 	const verdicts = judge(results);
 	const linesOf = (outcome: Verdict['outcome']): string[] =>
 		verdicts.filter((each) => each.outcome === outcome).map((each) => cellsOf(each).join(', '));
@@ -74,6 +78,6 @@ export function conclude(results: Results): { readonly text: string; readonly ex
 	if (verdicts.length === 0 || linesOf('too few runs').length > 0) {
 		return { text: `The regression check has NOT PASSED: it needs ${RUNS_MIN} runs of each figure, in a case with a baseline.`, exitCode: 0 };
 	}
-	const summary = `The regression check has passed: none of ${verdicts.length} figures is consistently worse than in ${results.versions.baseline}.`;
+	const summary = `The regression check has passed: none of ${verdicts.length} figures is consistently worse than in ${baseline}.`;
 	return { text: [summary, ...linesOf('noisy').map((line) => `${line}: use more --runs to decide`)].join('\n'), exitCode: 0 };
 }

@@ -20,12 +20,11 @@ export const MIGRATIONS: ProveGroup = {
 		},
 		trial: {
 			shows:
-				'a trial of etcd 3.4 and 3.7 (with 1 GB) under the Kubernetes mix, with TLS and auth, makes an equal copy with only the listed calls; faults and planted problems are reported, and leave nothing behind; bench --target deletes its keys. Needs root',
+				'a trial of etcd 3.4 and 3.7 (with 1 GB) under the Kubernetes mix, with TLS and auth, makes an equal copy with only the listed calls; faults and planted problems are reported, and leave nothing behind. Needs root',
 			...withParts({
 				'trial-mix': ['test/proofs/trial.test.ts'],
 				'trial-faults': ['test/cluster/from-etcd/trial.test.ts'],
 				'trial-blockers': ['test/proofs/trial-blockers.test.ts'],
-				'bench-target': ['test/proofs/bench-target.test.ts'],
 			}),
 			// Debian's etcd 3.4.23 sends progress notifications ahead of events, which the mix's watchers reject.
 			environment: { ETCD_VERSIONS: '3.4.34,3.7.4', MEGABYTES: '1000', QUORATE_DIST: '1' },

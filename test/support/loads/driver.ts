@@ -22,7 +22,7 @@ type CorpusMode = 'corpus' | 'sample' | 'fill-corpus' | 'fill-leases' | 'recover
 
 /** The fields are explained in bench/stock-client/main.go. */
 export interface Command {
-	readonly mode: 'connect' | 'compact' | 'proxy' | 'proxy-status' | WatchMode | KeyMode | BulkMode | MixMode | RecordMode | CorpusMode;
+	readonly mode: 'connect' | 'proxy' | 'proxy-status' | WatchMode | KeyMode | BulkMode | MixMode | RecordMode | CorpusMode;
 	readonly endpoints?: readonly string[];
 	readonly connections?: number;
 	readonly user?: string;
@@ -32,8 +32,6 @@ export interface Command {
 	readonly seconds?: number;
 	readonly timeout?: number;
 	readonly outstanding?: number;
-	readonly drain?: number;
-	readonly hasTimeline?: boolean;
 	readonly prefix?: string;
 	readonly keys?: number;
 	readonly valueBytes?: number;
@@ -63,6 +61,7 @@ export interface Latency {
 	readonly count: number;
 	readonly p50: number;
 	readonly p99: number;
+	readonly p999: number;
 	readonly max: number;
 }
 
@@ -87,11 +86,7 @@ export interface DriverResult {
 	readonly longestGap: number;
 	readonly errors: Readonly<Record<string, number>>;
 	readonly cpuSeconds: number;
-	readonly timeline?: readonly TimedRequest[];
 }
-
-/** In microseconds. `due` is the scheduled send time since the Unix epoch, from which the latency is measured. */
-export type TimedRequest = readonly [due: number, latency: number, isSuccess: boolean];
 
 /** Marks the start or the end of the measured interval. */
 export type Mark = 'begin' | 'end';

@@ -1,7 +1,7 @@
 import { deepEqual, equal, throws } from 'node:assert/strict';
 import { test } from 'node:test';
 import { compare, compareFiles, verdictOf } from '../../../bench/harness/compare.ts';
-import { failOver, rateRun } from './latency-fixture.ts';
+import { runsOf } from './results-fixture.ts';
 
 const BEFORE = [10, 11, 12, 11, 10];
 
@@ -24,10 +24,10 @@ test('bench: compare: fewer than five runs with a value give no verdict', () => 
 /** Builds runs of both systems on a machine that is `slowness` times slower. */
 function file(slowness: number, ours: number) {
 	const runs = BEFORE.flatMap((p99, run) => [
-		rateRun({ run, figures: { p50: 2, p99: p99 * slowness * ours, cpu: 200 } }),
-		rateRun({ run, figures: { p50: 2, p99: p99 * slowness, cpu: 200 }, system: 'etcd' }),
+		{ step: '3 put: 1000/s', system: 'quorate', run, figures: { p50: 2, p99: p99 * slowness * ours, cpu: 200 } },
+		{ step: '3 put: 1000/s', system: 'etcd', run, figures: { p50: 2, p99: p99 * slowness, cpu: 200 } },
 	]);
-	return [...runs, ...BEFORE.map(failOver)];
+	return [...runs, ...runsOf('fail-over 3', 'quorate', 'longestGap', BEFORE)];
 }
 
 function verdictsOf(before, after): readonly string[] {
@@ -39,7 +39,7 @@ test('bench: compare: ratios to etcd are compared, so a slower machine makes no 
 		'3 put: 1000/s, p50, quorate / etcd: noise',
 		'3 put: 1000/s, p99, quorate / etcd: noise',
 		'3 put: 1000/s, cpu, quorate / etcd: noise',
-		'fail-over 3, firstWrite, quorate: noise',
+		'fail-over 3, longestGap, quorate: noise',
 	]);
 	equal(verdictsOf(file(1, 1), file(3, 0.5))[1], '3 put: 1000/s, p99, quorate / etcd: better');
 });

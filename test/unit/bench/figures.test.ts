@@ -1,12 +1,12 @@
 import { deepEqual, doesNotMatch, equal, match, throws } from 'node:assert/strict';
 import { test } from 'node:test';
-import { CASES, COMPARED } from '../../../bench/conditions/cases.ts';
+import { CASES } from '../../../bench/conditions/cases.ts';
 import { renderFigures } from '../../../bench/figures/page.ts';
 import { SECTIONS } from '../../../bench/figures/rows.ts';
 import { PAGE } from '../../../bench/figures/tables.ts';
 import { busyPercent } from '../../../bench/harness/machine-load.ts';
-import { HEAD } from './latency-fixture.ts';
-import { runsOf } from './suite-fixture.ts';
+import { COMPARED } from '../../../bench/runner/systems.ts';
+import { MACHINE, runsOf } from './results-fixture.ts';
 
 const TEXT = 'before\n<!-- figures, written by npm run bench -- figures -->\nstale\n<!-- end of figures -->\nafter\n';
 
@@ -22,7 +22,7 @@ function render(runs = [], { text = TEXT, machines = {} } = {}) {
 	return renderFigures((path) => {
 		const name = /([\w-]+)\.json$/.exec(path)?.[1];
 		const samples = all.filter(({ step }) => step.startsWith(`${name}/`));
-		return name === undefined ? text : JSON.stringify({ machine: { ...HEAD.machine, ...machines[name] }, etcd: '3.7.4', samples });
+		return name === undefined ? text : JSON.stringify({ machine: { ...MACHINE, ...machines[name] }, etcd: '3.7.4', samples });
 	});
 }
 

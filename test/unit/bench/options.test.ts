@@ -1,5 +1,6 @@
 import { deepEqual, throws } from 'node:assert/strict';
 import { test } from 'node:test';
+import { parseCases } from '../../../bench/cases/case-sets.ts';
 import { AGAINST, integer, parseOptions, someOf, toggle } from '../../../bench/harness/options.ts';
 
 const TABLE = { valueBytes: integer(256, 8, ''), kills: integer(null, 1, ''), cases: someOf(['a', 'b', 'c']), against: AGAINST, noBuild: toggle('') };
@@ -19,4 +20,13 @@ test('bench: options: an error names the flag, the rule and the value', () => {
 	throws(() => parse('--kills=1.5'), /--kills must be a whole number of at least 1, got 1\.5/);
 	throws(() => parse('--cases=d'), /--cases must be one of a, b, c, got d/);
 	throws(() => parse('sutie'), /Unexpected argument 'sutie'/);
+});
+
+test('bench: options: a benchmark that cannot measure a running cluster points to quorate bench', () => {
+	throws(() => parse('--target', 'https://127.0.0.1:2379'), /has no --target.*quorate bench/);
+});
+
+test('bench: load: cases are selected by their names, within one set', () => {
+	deepEqual(parseCases(['snapshot', 'count', '--runs=1']), parseCases(['jobs', '--jobs=count,snapshot', '--runs=1']));
+	throws(() => parseCases(['count', 'starts']), /starts is not one of the cases of jobs/);
 });

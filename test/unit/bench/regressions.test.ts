@@ -1,16 +1,18 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import { conclude, judge } from '../../../bench/suite/regressions.ts';
-import { runsOf, suiteResults } from './suite-fixture.ts';
+import { runsOf } from './results-fixture.ts';
 
 const STEP = 'one/put-100';
 const EQUAL = [1, 1, 1, 1, 1];
+
+const suiteResults = (samples, more = {}) => ({ samples, failures: [], ...more });
 
 /** The machine's speed changes between the runs by much more than the builds differ. */
 function runsWith(figure: string, ratios: readonly number[], more = {}) {
 	const baseline = ratios.map((_, i) => 100 * (1 + (i % 3)));
 	const own = ratios.map((ratio, i) => ratio * baseline[i]);
-	return [...runsOf(STEP, 'baseline-own', figure, baseline), ...runsOf(STEP, 'own', figure, own, more)];
+	return [...runsOf(STEP, 'old-own', figure, baseline, { guarded: [figure] }), ...runsOf(STEP, 'own', figure, own, { guarded: [figure], ...more })];
 }
 
 for (const [what, figure, ratios, outcome, exitCode] of [
@@ -26,13 +28,13 @@ for (const [what, figure, ratios, outcome, exitCode] of [
 ] as const) {
 	test(`bench: regressions: ${what} has the verdict "${outcome}"`, () => {
 		const results = suiteResults(runsWith(figure, ratios));
-		deepEqual([judge(results).map((each) => each.outcome), conclude(results).exitCode], [[outcome], exitCode]);
+		deepEqual([judge(results).map((each) => each.outcome), conclude(results, '0.9.0').exitCode], [[outcome], exitCode]);
 	});
 }
 
 test('bench: regressions: a placement is judged against neither etcd nor the other placement', () => {
-	const faster = (['etcd', 'single', 'baseline'] as const).flatMap((system) => runsOf(STEP, system, 'cpu', EQUAL));
-	match(conclude(suiteResults([...runsWith('cpu', EQUAL), ...faster])).text, /has passed: none of 2 figures/);
+	const faster = (['etcd', 'single', 'old-single'] as const).flatMap((system) => runsOf(STEP, system, 'cpu', EQUAL));
+	match(conclude(suiteResults([...runsWith('cpu', EQUAL), ...faster]), '0.9.0').text, /has passed: none of 2 figures/);
 });
 
 test('bench: regressions: a run that is missing for one system does not shift the other ratios', () => {
@@ -40,16 +42,20 @@ test('bench: regressions: a run that is missing for one system does not shift th
 });
 
 test('bench: regressions: a failed request fails the check', () => {
-	equal(conclude(suiteResults(runsWith('cpu', EQUAL, { errors: { timeout: 1 } }))).exitCode, 1);
+	equal(conclude(suiteResults(runsWith('cpu', EQUAL, { errors: { timeout: 1 } })), '0.9.0').exitCode, 1);
+});
+
+test('bench: regressions: a request may fail during a failover', () => {
+	equal(conclude(suiteResults(runsWith('longestGap', EQUAL, { errors: { timeout: 1 } })), '0.9.0').exitCode, 0);
 });
 
 test('bench: regressions: the check has not passed with fewer than five runs', () => {
 	for (const ratios of [[], EQUAL.slice(1)]) {
-		match(conclude(suiteResults(runsWith('cpu', ratios))).text, /NOT PASSED: it needs 5 runs/);
+		match(conclude(suiteResults(runsWith('cpu', ratios)), '0.9.0').text, /NOT PASSED: it needs 5 runs/);
 	}
 });
 
-test('bench: regressions: the check fails with the reason if the baseline could not be built', () => {
-	const results = suiteResults(runsOf(STEP, 'own', 'cpu', EQUAL), { failures: ['no history'] });
-	deepEqual(conclude(results), { text: 'The regression check has NOT PASSED:\nno history', exitCode: 1 });
+test('bench: regressions: the check fails with the reason if a run ended early', () => {
+	const results = suiteResults(runsOf(STEP, 'own', 'cpu', EQUAL), { failures: ['no leader'] });
+	deepEqual(conclude(results, '0.9.0'), { text: 'The regression check has NOT PASSED:\nno leader', exitCode: 1 });
 });

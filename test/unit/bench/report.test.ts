@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { type Limit, Report } from '../../../bench/harness/report.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { HEAD } from './latency-fixture.ts';
+import { MACHINE } from './results-fixture.ts';
 
 /** Judges two runs in which the control takes 500 ms. */
 async function judged(ours: number, to: string | null, limit: Limit) {
-	const report = new Report(HEAD, join(makeTempDirectory('bench'), 'result.json'));
+	const report = new Report({ kind: 'test', machine: MACHINE, options: {} }, join(makeTempDirectory('bench'), 'result.json'));
 	const lines: string[] = [];
 	report.progress.print = (text) => void lines.push(text);
 	await report.alternate({ step: 'put@1', systems: ['quorate', 'control'], runs: 2 }, async (system) => ({

@@ -4,7 +4,7 @@ import { parseLoad } from '../../../bench/harness/loads.ts';
 import { serialize } from '../../../bench/harness/results.ts';
 import { listSeconds } from '../../../bench/harness/sample.ts';
 import { perRequest } from '../../../bench/harness/threads.ts';
-import { runsOf, suiteResults } from './suite-fixture.ts';
+import { runsOf } from './results-fixture.ts';
 
 const ETCD = runsOf('one/put-100', 'etcd', 'throughput', [100, 200, 100]);
 
@@ -44,5 +44,5 @@ test('bench: suite: a thread that started during a load counts from zero', () =>
 });
 
 test('bench: suite: the result file holds every run', () => {
-	deepEqual(JSON.parse(serialize(suiteResults(ETCD))), suiteResults(ETCD));
+	deepEqual(JSON.parse(serialize({ kind: 'suite', samples: ETCD })), { kind: 'suite', samples: ETCD });
 });

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeSaturation, parseBusy, saturation } from '../../../bench/latency/actor-figures.ts';
 import { candidatesFor, configOf, judge, nameOf, rankingOf, type SweepRun } from '../../../bench/sweep/candidates.ts';
 import { makePlacement } from '../../../src/config/placement.ts';
 
@@ -71,13 +70,4 @@ test("bench: sweep: a load's ranking names the busiest thread and the disqualifi
 		['1.00', 'b', 'throughput 400 / 400 / 400 /s', 'busiest thread: store, 20.0 us a request'],
 		['OUT', 'a', 'requests failed'],
 	]);
-});
-
-test('bench: actor figures: utilization between two scrapes is sorted busiest first, and is never negative', () => {
-	const page = (raft: number, api: number) =>
-		`# HELP\nquorate_actor_busy_seconds_total{actor="raft/0",role="raft",thread="t"} ${raft}\nquorate_actor_busy_seconds_total{actor="api/0",role="api",thread="t"} ${api}\n`;
-	const shares = saturation(parseBusy(page(1, 5)), parseBusy(page(1.5, 7)), 4);
-	assert.deepEqual(shares, { 'raft/0': 0.125, 'api/0': 0.5 });
-	assert.equal(describeSaturation(shares), 'api/0 50 %  raft/0 13 %');
-	assert.deepEqual(saturation(parseBusy(page(9, 9)), parseBusy(page(1, 2)), 1), { 'raft/0': 0, 'api/0': 0 });
 });

@@ -1,22 +1,18 @@
-/** The steps of `bench -- conditions` that measure a load on a healthy cluster. */
-import { setTimeout as pause } from 'node:timers/promises';
-import { must } from '../../src/base/assert.ts';
+/** The steps that measure a load on a healthy cluster, and the conditions that they can run under. */
 import { type Command, Driver } from '../../test/support/loads/driver.ts';
-import type { PacketNetwork, Shape } from '../../test/support/network/packet-network.ts';
-import { compacting, SLOW, USUAL } from '../disk/cases.ts';
-import { Subject } from '../disk/subject.ts';
-import type { Measured } from '../harness/results.ts';
+import type { Shape } from '../../test/support/network/packet-network.ts';
 import { latenciesOf } from '../harness/sample.ts';
-import type { Session } from '../harness/session.ts';
-import { KEYS } from '../latency/requests.ts';
+import type { Step } from './case.ts';
 
-/** `scale` multiplies the step's durations and sizes. */
-export type Step<Result = Measured> = (session: Session, scale: number) => Promise<Result>;
-
+export const KEYS = { prefix: '/small/', keys: 1_000, valueBytes: 256 };
 const SETTLE_SECONDS = 0.3;
 
-export function networkOf({ cluster }: Session): PacketNetwork {
-	return must(cluster.network, 'a packet network');
+export function inOrder(...steps: readonly Step<unknown>[]): Step<void> {
+	return async (session, scale) => {
+		for (const step of steps) {
+			await step(session, scale);
+		}
+	};
 }
 
 /** Fills the store with small keys, and lets V8 optimize the request paths of every member. */
@@ -48,14 +44,15 @@ export function restarted(step: Step): Step {
 	};
 }
 
-/** Also counts the bytes between the members. The links are perfect again afterward, while the other systems are measured. */
+/** Also counts the bytes of a packet network. The links are perfect again afterward, while the other systems are measured. */
 export function onLinks(shape: Shape, step: Step): Step {
 	return async (session, scale) => {
-		const network = networkOf(session);
-		await network.shape(shape);
-		const before = await network.traffic();
-		const measured = await step(session, scale).finally(() => network.shape({}));
-		return { ...measured, figures: { peerBytes: ((await network.traffic()).bytes - before.bytes) / 1e3, ...measured.figures } };
+		const { cluster } = session;
+		await cluster.shape(shape);
+		const before = await cluster.network?.traffic();
+		const measured = await step(session, scale).finally(() => cluster.shape({}));
+		const after = await cluster.network?.traffic();
+		return { ...measured, figures: { ...(before && after && { peerBytes: (after.bytes - before.bytes) / 1e3 }), ...measured.figures } };
 	};
 }
 
@@ -66,14 +63,14 @@ export function onDisk(milliseconds: number, step: Step): Step {
 	};
 }
 
-/** Sends requests for the small keys to one member, or to all of them. */
+/** Sends requests for the small keys to one member, or to all of them. One member gets one connection, unless the command has more. */
 export function requests(at: 'leader' | 'follower' | 'all', command: Command, seconds: number): Step {
 	return async (session, scale) => {
 		if (at !== 'all') {
-			await session.connect([(await session.cluster[at]()).endpoint], 1);
+			await session.connect([(await session.cluster[at]()).endpoint], command.connections ?? 1);
 		}
-		const result = await session.driver.run({ ...KEYS, ...command, warmup: SETTLE_SECONDS, seconds: seconds * scale });
-		return { figures: latenciesOf(result), errors: result.errors };
+		const name = `${command.mode}@${command.rate === undefined ? command.clients : `${command.rate}/s`}`;
+		return session.observe(name, { ...KEYS, ...command, warmup: SETTLE_SECONDS, seconds: seconds * scale });
 	};
 }
 
@@ -92,16 +89,4 @@ export const getBesideWriters: Step = async (session, scale) => {
 	} finally {
 		reader.close();
 	}
-};
-
-export const busyThrottled: Step = (session, scale) => {
-	const subject = new Subject(session);
-	subject.throttle(USUAL);
-	return compacting({ rate: 500 }, { seconds: 15 * scale, cycles: 1 })(subject);
-};
-
-export const quietThrottled: Step = (session, scale) => {
-	const subject = new Subject(session);
-	subject.throttle(SLOW);
-	return subject.measure({ rate: 10 }, () => pause(30_000 * scale));
 };

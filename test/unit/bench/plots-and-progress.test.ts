@@ -1,45 +1,7 @@
-import { doesNotMatch, equal, match } from 'node:assert/strict';
+import { equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { barOf, Progress } from '../../../bench/harness/progress.ts';
-import { notesOf, tableOf } from '../../../bench/harness/results.ts';
-import { drawRates, htmlReport } from '../../../bench/latency/report.ts';
 import { drawPlot, evenTicks, logarithmicTicks } from '../../../src/admin/ctl/bench/svg-plot.ts';
-import { failOver, HEAD, rateRun } from './latency-fixture.ts';
-
-const SAMPLES = [
-	rateRun({}),
-	rateRun({ system: 'etcd' }, { 1000: 1_000 }),
-	rateRun({ step: '3 put: 2000/s', errors: { '<script>alert(1)</script>': 7 } }, {}),
-	{ step: '3 put: p99 under 25 ms', system: 'quorate', run: 1, figures: { knee: 1_500 } },
-	...[1_200, Number.POSITIVE_INFINITY].map(failOver),
-];
-
-const CHART = drawRates(SAMPLES, ['quorate', 'etcd']);
-
-test('bench: report: the page has the chart and a table for each step, and no scripts or external resources', () => {
-	const page = htmlReport(HEAD, SAMPLES, CHART);
-	doesNotMatch(page, /<script|<link|<img|src=|href=|url\(/);
-	equal(page.match(/<svg /g)?.length, 1);
-	equal(page.match(/<table>/g)?.length, 4);
-	match(page, /a &lt;processor&gt;/);
-});
-
-test('bench: report: the chart has a panel for each figure', () => {
-	const panels = [...CHART.matchAll(/font-weight="bold">([^<]*)/g)].map(([, heading]) => heading);
-	equal(panels.join('; '), '3 put: p50 (ms); 3 put: p99 (ms); 3 put: knee (/s); fail-over 3: first write (ms)');
-});
-
-test('bench: report: missing measurements produce no NaN or infinite coordinates', () => {
-	doesNotMatch(CHART, /="[^" ]*(NaN|Infinity)/);
-});
-
-test('bench: report: the table lists rates, errors, ratios, knees and kills without a write', () => {
-	const text = (step: string) => [...tableOf({ samples: SAMPLES }, step), ...notesOf({ samples: SAMPLES }, step)].join('\n');
-	match(text('3 put: 1000/s'), /quorate,etcd,quorate \/ etcd.*p50 ms,2\.00,1\.00,2\.00.*p99 ms,9\.0/s);
-	match(text('3 put: 2000/s'), /quorate, run 1: ERRORS 7/);
-	match(text('3 put: p99 under 25 ms'), /knee \/s,1500/);
-	match(text('fail-over 3'), /first write after ms,1200 .* Infinity/);
-});
 
 test('bench: report: a logarithmic axis spaces equal factors equally', () => {
 	const axis = { title: '', isLogarithmic: true, ticks: logarithmicTicks([1, 100], String) };

@@ -1,13 +1,26 @@
-/** Formats the runs of one step of `bench -- conditions` for a terminal. Pure. */
+/** Formats the runs of one step for a terminal. Pure. */
 import { keysOf } from '../harness/options.ts';
-import { notesOf, ratiosOf, type Samples, spread, valuesOf } from '../harness/results.ts';
+import { ratiosOf, type Samples, spread, valuesOf } from '../harness/results.ts';
 import { aligned, FIGURES, type Figure, showNumber } from '../harness/sample.ts';
 
-/** These are only in the result file. */
-const DETAILS: readonly Figure[] = ['p50', 'p99', 'max', 'eventP50', 'eventP99', 'list', 'busiestThread', 'wakeUps', 'written', 'clientCpu', 'time'];
+/** These are shown only on request. */
+const DETAILS: readonly Figure[] = [
+	'p50',
+	'p99',
+	'p999',
+	'writeP999',
+	'getP999',
+	'eventP50',
+	'eventP99',
+	'busiestThread',
+	'wakeUps',
+	'written',
+	'clientCpu',
+];
 
 /** Each ratio is the median of the ratios of the paired runs. `old` is the last release with the same placement. */
-export function describeStep(results: Samples, step: string, systems: readonly string[], reference = 'etcd'): string {
+export function describeStep(results: Samples, step: string, systems: readonly string[], hasDetails = false): string {
+	const reference = systems.find((system) => system.startsWith('etcd')) ?? systems[0] ?? '';
 	const rowsOf = (figure: Figure): readonly (readonly string[])[] => {
 		const rows = systems.flatMap((system) => {
 			const series = { step, system, figure };
@@ -20,6 +33,6 @@ export function describeStep(results: Samples, step: string, systems: readonly s
 		});
 		return rows.map((row, i) => [i === 0 ? `  ${FIGURES[figure].join(' ')}` : '', ...row]);
 	};
-	const shown = keysOf(FIGURES).filter((figure) => !DETAILS.includes(figure));
-	return [aligned([[step, 'system', 'median', `/ ${reference}`, '/ old', 'runs'], ...shown.flatMap(rowsOf)]), ...notesOf(results, step)].join('\n');
+	const shown = keysOf(FIGURES).filter((figure) => hasDetails || !DETAILS.includes(figure));
+	return aligned([[step, 'system', 'median', `/ ${reference}`, '/ old', 'runs'], ...shown.flatMap(rowsOf)]);
 }
