@@ -37,11 +37,8 @@ type command struct {
 	Warmup  float64 `json:"warmup"`
 	Seconds float64 `json:"seconds"`
 	Timeout float64 `json:"timeout"`
-	// For an open loop: the limit of requests in flight, and the seconds after its end at which they are canceled.
-	Outstanding int      `json:"outstanding"`
-	Drain       *float64 `json:"drain"`
-	// Whether the result lists every request.
-	HasTimeline bool `json:"hasTimeline"`
+	// For an open loop: the limit of requests in flight.
+	Outstanding int `json:"outstanding"`
 	// For fill, put and get.
 	Prefix     string `json:"prefix"`
 	Keys       int    `json:"keys"`
@@ -128,8 +125,6 @@ func (d *driver) execute(c command) any {
 	switch c.Mode {
 	case "connect":
 		return result{Leader: d.connect(c)}
-	case "compact":
-		check(d.compact(currentRevision(d.clients[0]), c, clientv3.WithCompactPhysical()))
 	case "fill":
 		d.fillKeys(c)
 	case "fill-mix":

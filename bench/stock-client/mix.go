@@ -249,9 +249,9 @@ func (d *driver) compactRegularly(l *load) error {
 	return nil
 }
 
-func (d *driver) compact(revision int64, c command, options ...clientv3.CompactOption) error {
+func (d *driver) compact(revision int64, c command) error {
 	ctx, cancel := context.WithTimeout(context.Background(), seconds(c.Timeout))
 	defer cancel()
-	_, err := d.clients[0].Compact(ctx, revision, options...)
+	_, err := d.clients[0].Compact(ctx, revision)
 	return err
 }
