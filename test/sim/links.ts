@@ -5,7 +5,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Slot } from '../../src/base/brand.ts';
 import { ETCD_API_VERSION } from '../../src/base/version.ts';
-import { KNOWN_NAME_HEADER } from '../../src/net/peers/link.ts';
+import { KNOWN_NAME_HEADER } from '../../src/net/peers/handshake.ts';
 import { type PeerCheck, PeerRoster } from '../../src/net/peers/roster.ts';
 import { peerTiming } from '../../src/net/peers/timing.ts';
 import type { LeaseRequest, LeaseResponse } from '../../src/protocol/interfaces/leader-leases.ts';

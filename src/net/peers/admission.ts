@@ -16,7 +16,7 @@
  * incumbent made a durable write, so both had a working directory at the same time, which the lock of one directory rules out. A process that has
  * lost its volume to another machine still holds its lock, but cannot write. Its successor remains a suspect until that process has ended. This
  * argument needs no clock, so pauses and delays cannot break it. A delayed request can make a process that has already ended look like a clone, but
- * its successor has another ID. Releases before 0.9.0 have no storage probes. If the incumbent or its peer runs one, any probe counts.
+ * its successor has another ID.
  *
  * A copy that is not convicted while its peer has an incumbent cannot be told from a member that has moved, and becomes the incumbent. Neither can a copy
  * of a running process's memory, which has the same ID.
@@ -27,11 +27,10 @@ const PROCESSES_MAX = 64;
 
 export type Verdict = 'admitted' | 'suspect' | 'clone';
 
-/** Releases before 0.7.0 send no process ID. They are always admitted, but do not support reverse connections. */
-export type ProcessId = string | null;
+export type ProcessId = string;
 
 export class PeerAdmission {
-	#incumbent: ProcessId = null;
+	#incumbent: ProcessId | null = null;
 	/** Both are counted on the current control connection. */
 	#probes = 0;
 	#responses = 0;
@@ -45,7 +44,7 @@ export class PeerAdmission {
 	}
 
 	/** Must be called when the control link comes up, and with null when it goes down. */
-	setIncumbent(id: ProcessId): void {
+	setIncumbent(id: ProcessId | null): void {
 		this.#incumbent = id;
 		this.#probes = 0;
 		this.#responses = 0;
@@ -54,10 +53,10 @@ export class PeerAdmission {
 
 	/** Must be called for each handshake, whichever side has dialed. */
 	judge(id: ProcessId): Verdict {
-		if (id !== null && this.#clones.has(id)) {
+		if (this.#clones.has(id)) {
 			return 'clone';
 		}
-		if (id === null || this.#incumbent === null || id === this.#incumbent) {
+		if (this.#incumbent === null || id === this.#incumbent) {
 			return 'admitted';
 		}
 		if (!this.#suspects.has(id)) {

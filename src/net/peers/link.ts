@@ -9,7 +9,6 @@
  *
  * One write is in flight at a time. Frames that arrive in the meantime wait in the queue, where they can be replaced or dropped.
  */
-import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { assert } from '../../base/assert.ts';
 import { copyBytes } from '../../base/bytes.ts';
@@ -20,56 +19,22 @@ import type { Random } from '../../base/random.ts';
 import { isExpiring, isWitnessMessage } from '../../protocol/peer-codec.ts';
 import { encodePeerFrame, PEER_FRAME_HEADER_BYTES, writeFrameHeader } from '../../protocol/peer-frame.ts';
 import type { PeerFeatures } from '../../raft/input.ts';
-import { needsReverse, type ProcessId } from './admission.ts';
+import { needsReverse } from './admission.ts';
+import { type HandshakeHeaders, KNOWN_NAME_HEADER, PROGRESS_HEADER } from './handshake.ts';
 import { dialUpgrade, type PeerRefusal, type PeerRequest, type UpgradeRefusal, type UpgradeResult } from './http-client.ts';
 import { PROBE, ProbeResponseReader, STORAGE_PROBE } from './probes.ts';
 import { NO_DEADLINE, PeerQueue } from './queue.ts';
 import type { PeerTiming } from './timing.ts';
 
 export const PEER_PROTOCOL = 'quorate-raft/1';
-/** A member that understands placement reports sets this header in its upgrade response. Earlier releases would log each report as malformed. */
-export const REPORTS_HEADER = 'x-quorate-reports';
-/** The same for commit promises and the heartbeat replies that go with them (raft/promises.ts). */
-export const PROMISES_HEADER = 'x-quorate-promises';
-/** The same for the messages of reads with witnesses (raft/witnesses.ts). */
-export const WITNESSES_HEADER = 'x-quorate-witnesses';
-/** A member that sets this header also responds while a probe waits behind bulk data (inbound.ts). The value is how often, in milliseconds. */
-export const PROGRESS_HEADER = 'x-quorate-progress';
-/** A member that sets this header responds to storage probes (probes.ts). */
-export const STORAGE_PROBES_HEADER = 'x-quorate-storage-probes';
-/** A member that sets this header keeps a copy of its peers' write history (write-history.ts). */
-export const WRITE_HISTORY_HEADER = 'x-quorate-write-history';
-/** A random ID of the process, which distinguishes a member from its clone. Releases that send it also support reverse connections. */
-export const PROCESS_HEADER = 'x-quorate-process';
-/** Set in an upgrade request or response if the sender's member list has a name for the other side (actors/raft/abstention.ts). */
-export const KNOWN_NAME_HEADER = 'x-quorate-known-name';
-/** The sender's --initial-advertise-peer-urls. They are only reported, and never dialed. */
-export const ADVERTISED_HEADER = 'x-quorate-advertised';
-
-/** Returns the headers that describe this process. Each call generates a new process ID. */
-export function streamHeadersOf(advertiseUrls: readonly string[], checkMilliseconds: number): Readonly<Record<string, string>> {
-	return {
-		[REPORTS_HEADER]: '1',
-		[PROMISES_HEADER]: '1',
-		[WITNESSES_HEADER]: '1',
-		[STORAGE_PROBES_HEADER]: '1',
-		[WRITE_HISTORY_HEADER]: '1',
-		[PROGRESS_HEADER]: String(checkMilliseconds),
-		[PROCESS_HEADER]: randomUUID(),
-		// The path of a Unix socket may contain characters that a header cannot.
-		[ADVERTISED_HEADER]: advertiseUrls.join(',').replace(/[^ -~]/g, '?'),
-	};
-}
 /** The body of the response with status 410. A proxy can send that status too, so the text is a part of the protocol. */
 export const REMOVED_REFUSAL = 'the member has been permanently removed from the cluster';
-
-type Headers = Readonly<Record<string, unknown>>;
 
 export interface LinkConnection {
 	/** The URL that was dialed, or null for a reverse connection. */
 	readonly url: string | null;
 	/** The headers that the member sent with the upgrade. */
-	readonly headers: Headers;
+	readonly headers: HandshakeHeaders;
 }
 
 /** Limits the size of one write, so that the frames after it stay in the queue, where they can still be replaced. */
@@ -78,9 +43,6 @@ const WRITE_BYTES_MAX = 4 * 2 ** 20;
 const COPIED_BYTES_MAX = 4_096;
 /** A forwarded proposal of this size delays a probe by half a second at 1 Mbit/s. */
 const LARGE_PROPOSAL_BYTES = 64 * 2 ** 10;
-/** An earlier release responds only when a probe arrives, which can be behind both a write and the kernel's send buffer. */
-const TIMEOUT_FACTOR_WITHOUT_REPORTS = 2;
-const TIMEOUT_FACTOR_MAX = 32;
 
 export interface PeerLinkOptions {
 	readonly timing: PeerTiming;
@@ -90,12 +52,12 @@ export interface PeerLinkOptions {
 	/** True if the link carries appends, which can delay its probes. */
 	readonly isBulk: boolean;
 	/** Returns why the process that a dial has reached must not be used, or null. */
-	readonly conflictOf: (headers: Headers, url: string) => string | null;
+	readonly conflictOf: (headers: HandshakeHeaders, url: string) => string | null;
 }
 
 export interface PeerLinkEvents {
 	up(features: PeerFeatures): void;
-	/** These two count the probes that can convict a clone (admission.ts): storage probes, or all probes if the member's release has none. */
+	/** These two count the storage probes, which can convict a clone (admission.ts). */
 	probeSent(): void;
 	responsesReceived(count: number): void;
 	/** Called with the RTT when a probe is answered. */
@@ -144,8 +106,6 @@ export class PeerLink {
 	#dialError: string | null = null;
 	/** When the request of the latest large proposal times out. */
 	#largeProposalDeadline = 0;
-	/** Doubles with each timeout until the member responds. Otherwise an append that takes longer would be resent forever. */
-	#factorWithoutReports = TIMEOUT_FACTOR_WITHOUT_REPORTS;
 
 	constructor(options: PeerLinkOptions, events: PeerLinkEvents) {
 		this.#options = options;
@@ -155,10 +115,6 @@ export class PeerLink {
 
 	get isUp(): boolean {
 		return this.#state.kind === 'up';
-	}
-
-	get acceptsReports(): boolean {
-		return this.connection?.headers[REPORTS_HEADER] !== undefined;
 	}
 
 	get connection(): LinkConnection | null {
@@ -182,7 +138,7 @@ export class PeerLink {
 		return needsReverse(this);
 	}
 
-	adoptReverse(socket: Duplex, headers: Headers): void {
+	adoptReverse(socket: Duplex, headers: HandshakeHeaders): void {
 		assert(this.needsReverse, 'a reverse connection must not replace a working one');
 		this.#stopDialing();
 		this.#becomeUp(socket, { url: null, headers });
@@ -226,11 +182,9 @@ export class PeerLink {
 	/** Sends a probe whose response can convict a clone. */
 	probeStorage(): void {
 		const state = this.#state;
-		if (state.kind === 'up' && takesStorageProbes(state.connection)) {
+		if (state.kind === 'up') {
 			state.isStorageProbeDue = true;
 			this.flush();
-		} else {
-			this.probe();
 		}
 	}
 
@@ -254,7 +208,6 @@ export class PeerLink {
 		state.stuckChecks = state.isWriting ? state.stuckChecks + 1 : 0;
 		const isStuck = state.stuckChecks > silentChecksMax;
 		if (isStuck || state.silentChecks >= silentChecksMax) {
-			this.#factorWithoutReports = Math.min(2 * this.#factorWithoutReports, TIMEOUT_FACTOR_MAX);
 			this.drop(isStuck ? 'write timed out' : 'probe timed out');
 		} else {
 			state.isProbeDue = true;
@@ -295,8 +248,7 @@ export class PeerLink {
 		const { silentChecksMax, requestMilliseconds, checkMilliseconds } = this.#options.timing;
 		if (this.#options.isBulk) {
 			// A member with a longer heartbeat interval reports progress less often.
-			const reportMilliseconds = this.connection?.headers[PROGRESS_HEADER];
-			const factor = reportMilliseconds === undefined ? this.#factorWithoutReports : Number(reportMilliseconds) / checkMilliseconds;
+			const factor = Number(this.connection?.headers[PROGRESS_HEADER]) / checkMilliseconds;
 			return factor > 1 ? Math.ceil(silentChecksMax * factor) : silentChecksMax;
 		}
 		// A control connection gets no reports of progress, so a large proposal may delay its probes for as long as the client waits.
@@ -311,7 +263,7 @@ export class PeerLink {
 		if (isProbeDue) {
 			state.probedAt ??= now;
 		}
-		if (takesStorageProbes(state.connection) ? isStorageProbeDue : isProbeDue) {
+		if (isStorageProbeDue) {
 			this.#events.probeSent();
 		}
 		return [...(isProbeDue ? [PROBE] : []), ...(isStorageProbeDue ? [STORAGE_PROBE] : [])];
@@ -417,7 +369,6 @@ export class PeerLink {
 			if (this.#state !== state) {
 				return;
 			}
-			this.#factorWithoutReports = TIMEOUT_FACTOR_WITHOUT_REPORTS;
 			state.silentChecks = 0;
 			state.stuckChecks = 0;
 			const { probes, storageProbes } = responses.push(chunk);
@@ -425,9 +376,8 @@ export class PeerLink {
 				this.#events.probeAnswered(performance.now() - state.probedAt);
 				state.probedAt = null;
 			}
-			const count = takesStorageProbes(connection) ? storageProbes : probes;
-			if (count > 0) {
-				this.#events.responsesReceived(count);
+			if (storageProbes > 0) {
+				this.#events.responsesReceived(storageProbes);
 			}
 		});
 		socket.on('end', () => this.#lose(socket, 'connection closed by the peer'));
@@ -436,8 +386,8 @@ export class PeerLink {
 		this.#queue.expireAll();
 		this.#events.up({
 			knowsName: headers[KNOWN_NAME_HEADER] !== undefined,
-			takesPromises: headers[PROMISES_HEADER] !== undefined,
-			takesWitnesses: headers[WITNESSES_HEADER] !== undefined,
+			takesPromises: true,
+			takesWitnesses: true,
 		});
 		this.flush();
 	}
@@ -487,15 +437,6 @@ export class PeerLink {
 		}
 		socket.uncork();
 	}
-}
-
-export function processIdOf(headers: Headers | undefined): ProcessId {
-	const id = headers?.[PROCESS_HEADER];
-	return typeof id === 'string' ? id : null;
-}
-
-function takesStorageProbes({ headers }: LinkConnection): boolean {
-	return headers[STORAGE_PROBES_HEADER] !== undefined;
 }
 
 function describeRefusal({ status, reason }: PeerRefusal): string {

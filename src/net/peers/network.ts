@@ -21,9 +21,9 @@ import { updateCommandFor } from '../../state/members/moved.ts';
 import { removeGradually } from '../../storage/fs/remove-gradually.ts';
 import type { Refused } from '../tls/refusal-log.ts';
 import type { ProcessId } from './admission.ts';
+import { processIdOf, streamHeadersOf } from './handshake.ts';
 import type { PeerRequest } from './http-client.ts';
 import { PeerInbound } from './inbound.ts';
-import { PROCESS_HEADER, processIdOf, streamHeadersOf } from './link.ts';
 import { listenPeers, type PeerListenOptions } from './listen.ts';
 import { AppendMeter } from './meters.ts';
 import { OutgoingPeer } from './outgoing.ts';
@@ -346,7 +346,7 @@ class UndiciPeerLinks implements PeerLinks {
 		if (request.isReverse) {
 			must(this.#peers.get(request.from), 'the peer of a reverse connection').adoptReverse(request);
 		} else {
-			this.#receive({ ...request, processId: processIdOf(request.headers) }, request.use, head);
+			this.#receive({ ...request, processId: must(processIdOf(request.headers), 'the process ID of an admitted stream') }, request.use, head);
 		}
 	}
 
@@ -476,7 +476,7 @@ class UndiciPeerLinks implements PeerLinks {
 			timing,
 			random,
 			logger,
-			processId: processIdOf(this.streamHeaders),
+			processId: must(processIdOf(this.streamHeaders), 'the ID of this process'),
 			request: (address, path, attempt) => this.#request(address, path, attempt),
 			connected: () => this.#onConnected(member.slot),
 			traffic: this.#traffic.of(member.id),
@@ -496,7 +496,7 @@ class UndiciPeerLinks implements PeerLinks {
 		this.#reverseDialers.get(slot)?.dialMissing();
 	}
 
-	admits(slot: Slot, processId: ProcessId): boolean {
+	admits(slot: Slot, processId: ProcessId | null): boolean {
 		return this.#peers.get(slot)?.admits(processId) === true;
 	}
 
@@ -506,7 +506,7 @@ class UndiciPeerLinks implements PeerLinks {
 			request: (path) => {
 				const peer = this.#peers.get(from);
 				const url = peer?.connection?.url ?? null;
-				if (url === null || peer?.connection?.headers[PROCESS_HEADER] === undefined) {
+				if (peer === undefined || url === null) {
 					return null;
 				}
 				return mayReceiveInReverse(listenUrls, url, tls?.settings ?? null) ? { ...this.#request(peer.address, path, 0), url } : null;

@@ -10,8 +10,9 @@ import type { PeerFeatures } from '../../raft/input.ts';
 import { updateCommandFor } from '../../state/members/moved.ts';
 import { tcpInfoOf } from '../tcp-options.ts';
 import { cloneRefusalFor, PeerAdmission, type ProcessId } from './admission.ts';
+import { ADVERTISED_HEADER, type HandshakeHeaders, processIdOf, UNSUPPORTED_RELEASE_REMEDY, unsupportedReleaseRefusalFor } from './handshake.ts';
 import { ConnectionPool, fetchText, type PeerRequest, type UpgradeRefusal } from './http-client.ts';
-import { ADVERTISED_HEADER, type LinkConnection, PeerLink, processIdOf, REMOVED_REFUSAL } from './link.ts';
+import { type LinkConnection, PeerLink, REMOVED_REFUSAL } from './link.ts';
 import { LatencyMeter } from './meters.ts';
 import { ReverseSockets } from './reverse/sockets.ts';
 import { RttHistoryRecorder } from './rtt-history.ts';
@@ -45,15 +46,15 @@ export interface OutgoingPeerPorts {
 const LATE_RTTS_PER_CHECK = 5;
 /** How long the statistics report a clone after its last attempt to connect. */
 const CLONE_REPORT_MILLISECONDS = 3_600_000;
-/** A clone of an earlier release does not exit, and keeps dialing. */
-const CLONE_LOG_MILLISECONDS = 60_000;
+/** A rejected process may keep running and dialing, so each kind of rejection is logged only once in this time. */
+const REJECTION_LOG_MILLISECONDS = 60_000;
 const CHANNEL_NAMES = { [CHANNEL.control]: 'control', [CHANNEL.bulk]: 'bulk' } as const;
 
 export class OutgoingPeer {
 	/** Replaced when the member publishes new peer URLs. The new URLs take effect at the next dial. */
 	address: PeerAddress;
 	/** The process that has last responded to the control link's dial. */
-	listedProcess: ProcessId = null;
+	listedProcess: ProcessId | null = null;
 	/** The restored state with which that process has refused this member. Null if it has not, or if the control link has come up since. */
 	otherState: string | null = null;
 	readonly #ports: OutgoingPeerPorts;
@@ -62,7 +63,8 @@ export class OutgoingPeer {
 	readonly #admission = new PeerAdmission();
 	/** The clone that was refused last. `at` is from performance.now(). */
 	#clone: { readonly remote: string; readonly at: number } | null = null;
-	#cloneLoggedAt = Number.NEGATIVE_INFINITY;
+	/** When each message about a rejection was last logged, from performance.now(). */
+	readonly #rejectionLoggedAt = new Map<string, number>();
 	readonly #reverseSockets = new ReverseSockets();
 	readonly #reversePool = new ConnectionPool();
 	/** A lost connection is not reported again until one of the two links has reconnected. */
@@ -95,7 +97,7 @@ export class OutgoingPeer {
 	}
 
 	sendReport(bytes: Uint8Array): void {
-		if (this.#control.acceptsReports) {
+		if (this.#control.isUp) {
 			this.#control.send(bytes, false);
 		}
 	}
@@ -126,13 +128,13 @@ export class OutgoingPeer {
 		return this.#control.connection;
 	}
 
-	admits(id: ProcessId): boolean {
-		return this.#admission.judge(id) === 'admitted';
+	admits(id: ProcessId | null): boolean {
+		return id !== null && this.#admission.judge(id) === 'admitted';
 	}
 
 	/** Returns why a connection from the peer must be rejected, or null. */
 	conflictOf({ isReverse, use, headers, remote }: StreamRequest): string | null {
-		const conflict = this.#conflictOfProcess(processIdOf(headers), remote);
+		const conflict = this.#conflictOfProcess(headers, remote);
 		if (conflict !== null) {
 			return conflict;
 		}
@@ -211,7 +213,13 @@ export class OutgoingPeer {
 		return String(this.connection?.headers[ADVERTISED_HEADER] ?? '');
 	}
 
-	#conflictOfProcess(id: ProcessId, remote: string): string | null {
+	/** Returns why the process that has sent this handshake must not act as the peer, or null. Either side may have dialed. */
+	#conflictOfProcess(headers: HandshakeHeaders, remote: string): string | null {
+		const id = processIdOf(headers);
+		if (id === null) {
+			this.#logRejection('rejected a member that runs a release before 0.9.0', { remote, remedy: UNSUPPORTED_RELEASE_REMEDY });
+			return unsupportedReleaseRefusalFor(this.address.id);
+		}
 		const verdict = this.#admission.judge(id);
 		if (verdict === 'admitted') {
 			return null;
@@ -221,14 +229,18 @@ export class OutgoingPeer {
 			this.#control.probeStorage();
 			return `another process is connected as member ${this.address.id}: a copy of its data directory must not be started`;
 		}
-		const at = performance.now();
-		if (at - this.#cloneLoggedAt > CLONE_LOG_MILLISECONDS) {
-			this.#cloneLoggedAt = at;
-			const remedy = "stop the process at the remote address, which runs on a copy of the member's data directory";
-			this.#ports.logger.log('error', 'rejected a clone of a running member', { peer: this.address.id, remote, remedy });
-		}
-		this.#clone = { remote, at };
+		const remedy = "stop the process at the remote address, which runs on a copy of the member's data directory";
+		this.#logRejection('rejected a clone of a running member', { remote, remedy });
+		this.#clone = { remote, at: performance.now() };
 		return cloneRefusalFor(id);
+	}
+
+	#logRejection(message: string, fields: { readonly remote: string; readonly remedy: string }): void {
+		const now = performance.now();
+		if (now - (this.#rejectionLoggedAt.get(message) ?? Number.NEGATIVE_INFINITY) > REJECTION_LOG_MILLISECONDS) {
+			this.#rejectionLoggedAt.set(message, now);
+			this.#ports.logger.log('error', message, { peer: this.address.id, ...fields });
+		}
 	}
 
 	#recentClone(): Pick<LatencyStats, 'clone'> {
@@ -272,7 +284,7 @@ export class OutgoingPeer {
 			random,
 			isBulk: channel === CHANNEL.bulk,
 			request: (attempt: number) => request(this.address, STREAM_PATHS[channel], attempt),
-			conflictOf: (headers: LinkConnection['headers'], url: string) => this.#conflictOfProcess(processIdOf(headers), url),
+			conflictOf: (headers: HandshakeHeaders, url: string) => this.#conflictOfProcess(headers, url),
 		};
 		return new PeerLink(options, {
 			up: (features) => this.#up(channel, features),

@@ -12,7 +12,8 @@ import { splitUrl } from '../../config/urls.ts';
 import type { PeerAddress } from '../../protocol/interfaces/peer-links.ts';
 import { isId } from '../../state/members/storage.ts';
 import type { ProcessId } from './admission.ts';
-import { KNOWN_NAME_HEADER, processIdOf, REMOVED_REFUSAL } from './link.ts';
+import { KNOWN_NAME_HEADER, processIdOf } from './handshake.ts';
+import { REMOVED_REFUSAL } from './link.ts';
 import { identityHeaders, isSlot, SLOT_HEADER } from './rpcs.ts';
 import { doubtOf, mismatchOf, restoredStateOf } from './strangers.ts';
 
@@ -44,14 +45,14 @@ export class PeerRoster {
 	/** Called when a guest is admitted. May be called again for the same guest, possibly with new URLs. */
 	readonly #onGuest: (guest: PeerAddress) => void;
 	/** Returns the process that has last responded to a dial of the member's listed URLs. */
-	readonly #listedProcessOf: (member: Slot) => ProcessId;
+	readonly #listedProcessOf: (member: Slot) => ProcessId | null;
 	#clusterId: string | null;
 	#byId = new Map<string, PeerAddress>();
 	#guests = new Map<string, PeerAddress>();
 	/** IDs of removed members. As in etcd, their requests are rejected with 410 Gone. */
 	#removed: ReadonlySet<string> = new Set();
 
-	constructor(options: RosterOptions, onGuest: (guest: PeerAddress) => void, listedProcessOf: (member: Slot) => ProcessId = () => null) {
+	constructor(options: RosterOptions, onGuest: (guest: PeerAddress) => void, listedProcessOf: (member: Slot) => ProcessId | null = () => null) {
 		this.selfId = options.selfId;
 		this.restoredState = options.restoredState;
 		this.#options = options;
@@ -140,7 +141,7 @@ export class PeerRoster {
 		if (member !== undefined && slot !== undefined && slot !== String(member.slot)) {
 			return refuse(412, `restored state mismatch: the data directories of ${this.selfId} and ${from} are from different histories of this cluster`);
 		}
-		// RPCs and releases before 0.7.0 send no process ID.
+		// RPCs carry no process ID. A stream or a snapshot without one is rejected later (outgoing.ts).
 		const processId = processIdOf(headers);
 		const isListed = processId === null || (member !== undefined && processId === this.#listedProcessOf(member.slot));
 		const doubt = isListed ? null : doubtOf(self, caller);

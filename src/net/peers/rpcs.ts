@@ -173,8 +173,8 @@ export const RTT_HISTORY: PeerRpc<Empty, readonly RttHistory[]> = {
 const RESERVATION_ID = /^[\d/]{1,40}$/;
 
 /**
- * Returns the state of the member's disk. Releases before 0.2.0 respond with 404. A request to the leader may carry a reservation, and the response
- * then has the bytes of all other reservations. Release 0.9.0 ignores the reservation, so its response counts as having no others.
+ * Returns the state of the member's disk. A request to the leader may carry a reservation, and the response then has the bytes of all other
+ * reservations. Release 0.9.0 ignores the reservation, so its response counts as having no others.
  */
 export const DISK: PeerRpc<Partial<SpaceReservation>, DiskState & { readonly reservedBytes: number }> = {
 	method: 'POST',
@@ -218,7 +218,7 @@ export const HASH: PeerRpc<number, PeerHash> = {
 	},
 };
 
-/** Returns the hash of the changes between the member's compaction at a revision and its previous one. Older releases do not serve this path. */
+/** Returns the hash of the changes between the member's compaction at a revision and its previous one. */
 export const COMPACTION_HASH: PeerRpc<number, PeerHash> = {
 	...HASH,
 	path: '/raft/changes-hash',
@@ -257,13 +257,13 @@ export const LEASES: PeerRpc<LeaseRequest, LeaseResponse> = {
 /** The RPCs that server.ts serves. */
 export const PEER_RPCS = [PROGRESS, HASH, COMPACTION_HASH, TRANSFER, LEASES, STATE, BACKUPS, RTT_HISTORY, WRITES, VERSIONS, DISK, MIGRATION_KEY];
 
-/** Earlier releases send no witness, or only its member and term. */
+/** Without a witness, the leader confirms its term in a round of heartbeats. */
 function readWitness(value: unknown): LeaseRequest['witness'] {
 	const { member, term, match, confirmsTerm } = (value ?? {}) as Readonly<Record<string, unknown>>;
-	if (!Number.isSafeInteger(member) || !Number.isSafeInteger(term)) {
+	if (!Number.isSafeInteger(member) || !Number.isSafeInteger(term) || !isCount(match, 0)) {
 		return null;
 	}
-	return { member: member as Slot, term: term as Term, match: isCount(match, 0) ? (match as Index) : null, confirmsTerm: confirmsTerm === true };
+	return { member: member as Slot, term: term as Term, match: match as Index, confirmsTerm: confirmsTerm === true };
 }
 
 export interface RpcTarget extends Pick<PeerRequest, 'takeSocket'> {

@@ -16,7 +16,7 @@ const RESPONDER_STATE = new RegExp(`^${MISMATCH}: \\w+ has \\((.*?)(?:\\), \\w+ 
 
 export interface StateHolder {
 	readonly id: string;
-	/** Undefined if the data came from etcd's directory, or from a release before 0.2.0. */
+	/** Undefined if the data came from etcd's directory, or if its directory has no record of the state. */
 	readonly state: string | undefined;
 }
 

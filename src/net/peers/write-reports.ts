@@ -1,7 +1,6 @@
-/** Sends the totals of this member's client writes to the peers that keep a copy of its history (write-history.ts). */
+/** Sends the totals of this member's client writes to its peers, which keep a copy of its history (write-history.ts). */
 import type { WriteTotals } from '../../protocol/write-history.ts';
 import { ConnectionPool, type PeerTls } from './http-client.ts';
-import { WRITE_HISTORY_HEADER } from './link.ts';
 import type { OutgoingPeer } from './outgoing.ts';
 import type { PeerRoster } from './roster.ts';
 import { callPeer, WRITES } from './rpcs.ts';
@@ -20,8 +19,8 @@ export class WriteReports {
 
 	/** A report that is lost is not repeated: it leaves a gap only in a copy. */
 	send(peers: Iterable<OutgoingPeer>, totals: WriteTotals): void {
-		for (const { address, route, connection } of peers) {
-			if (connection?.headers[WRITE_HISTORY_HEADER] !== undefined) {
+		for (const { address, route, isUp } of peers) {
+			if (isUp) {
 				const transport = route.takeSocket === undefined ? { connections: this.#connections } : route;
 				const target = { urls: address.urls, headers: this.#roster.headersTo(address), tls: this.#tls, ...transport };
 				void callPeer(WRITES, totals, target, TIMEOUT_MILLISECONDS);

@@ -67,7 +67,7 @@ export interface PeerLinks {
 	setMembers(clusterId: string, members: readonly PeerAddress[], removed: readonly string[]): void;
 	/** Queues a frame, or drops it if the member is unknown. A replaceable frame supersedes a queued replaceable frame. */
 	send(to: Slot, channel: Channel, replaceable: boolean, bytes: Uint8Array): void;
-	/** Queues a placement report on the control connection. Drops it if that connection is down, or if the member's release does not know reports. */
+	/** Queues a placement report on the control connection. Drops it if that connection is down. */
 	sendReport(to: Slot, bytes: Uint8Array): void;
 	/** Writes the queued frames, with one write per connection. */
 	flush(): void;

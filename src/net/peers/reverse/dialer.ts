@@ -6,12 +6,13 @@
 import type { Duplex } from 'node:stream';
 import { CHANNEL, type Channel } from '../../../protocol/messages.ts';
 import type { ProcessId } from '../admission.ts';
+import { processIdOf } from '../handshake.ts';
 import { dialUpgrade, type PeerRequest } from '../http-client.ts';
-import { PEER_PROTOCOL, processIdOf } from '../link.ts';
+import { PEER_PROTOCOL } from '../link.ts';
 import { REVERSE_PATHS, type ReverseUse } from '../server.ts';
 
 export interface ReverseDialerPorts {
-	/** Returns the request for the URL at which this member has reached the peer. Null if it has not, or if the peer runs an earlier release. */
+	/** Returns the request for the URL at which this member has reached the peer. Null if it has not. */
 	readonly request: (path: string) => PeerRequest | null;
 	/** Returns the kind of connection on which the peer's frames arrive, or null if there is none. */
 	readonly inbound: (channel: Channel) => 'direct' | 'reverse' | null;
@@ -80,7 +81,7 @@ export class ReverseDialer {
 				return;
 			}
 			const processId = processIdOf(result.headers);
-			if (!this.#ports.admits(processId)) {
+			if (processId === null || !this.#ports.admits(processId)) {
 				result.socket.destroy();
 			} else if (use === 'http') {
 				this.#keepSpare(result.socket);

@@ -1,7 +1,7 @@
 /**
  * Receives snapshots from other members. It streams the body to <directory>/<name>.part, verifies the length and CRC-32, fsyncs, and only then
  * renames the file. There is one transfer at a time. If its connection breaks, the file is kept for a limited time, and only a request with the same
- * transfer ID and metadata can continue it (sender.ts). The transfer of an older release has no ID, and its file is not kept.
+ * transfer ID and metadata can continue it (sender.ts).
  * A prefix, the start of a file that the sender is still writing, is kept and continued in the same way.
  */
 import { mkdir, readdir, rename, rm, statfs } from 'node:fs/promises';
@@ -42,7 +42,7 @@ export interface SnapshotReceiverOptions {
 /** The snapshot's metadata from the request headers. `size` is that of the whole file, without the checksum. For a prefix, it is an upper bound. */
 type Announced = Omit<IncomingSnapshot, 'path'> & {
 	readonly size: number;
-	readonly id: string | null;
+	readonly id: string;
 	readonly offset: number;
 	readonly isPrefix: boolean;
 };
@@ -184,7 +184,7 @@ export class SnapshotReceiver {
 				return { status: 413, reason: `the snapshot is longer than the announced ${announced.size} bytes` };
 			}
 			if (appended.kind === 'interrupted') {
-				isResumable = announced.id !== null;
+				isResumable = true;
 				throw appended.error;
 			}
 			if (appended.kind === 'mismatch') {
@@ -267,10 +267,10 @@ function announcement(from: Slot, request: IncomingMessage): Announced | Refusal
 		return { status: 400, reason: 'missing or invalid snapshot index, term, leader term or length' };
 	}
 	const id = request.headers[SNAPSHOT_HEADERS.id.toLowerCase()];
-	const offset = id === undefined ? 0 : number(SNAPSHOT_HEADERS.offset);
+	const offset = number(SNAPSHOT_HEADERS.offset);
 	const size = offset + length - SNAPSHOT_CHECKSUM_BYTES;
-	if (!Number.isSafeInteger(size)) {
-		return { status: 400, reason: 'missing or invalid snapshot offset' };
+	if (typeof id !== 'string' || !Number.isSafeInteger(size)) {
+		return { status: 400, reason: 'missing or invalid snapshot transfer ID or offset' };
 	}
 	return {
 		from,
@@ -278,7 +278,7 @@ function announcement(from: Slot, request: IncomingMessage): Announced | Refusal
 		term: toTerm(term),
 		leaderTerm: toTerm(leaderTerm),
 		size,
-		id: typeof id === 'string' ? id : null,
+		id,
 		offset,
 		isPrefix,
 	};

@@ -3,7 +3,7 @@
  * file. One chunk is in memory.
  *
  * Each transfer has a random ID. After a broken connection, GET /raft/snapshot/offset with that ID returns the number of body bytes that the member has, and
- * the next POST starts there. A member that cannot resume responds with 404, and is sent the same file from its start.
+ * the next POST starts there.
  *
  * While the file is being written, POST /raft/snapshot/prefix streams the part that exists, without a length or a checksum. The member keeps this
  * prefix like an interrupted transfer, which is resumed once the file is complete. A member that rejects the prefix is sent the file from its start.
@@ -48,7 +48,6 @@ type OpenFile = { readonly handle: FileHandle; readonly size: number };
 const CHUNK_BYTES = 2 ** 20;
 /** The transfer fails once a reachable member has gained nothing from this many attempts, for example because it cannot write the file. */
 const FRUITLESS_ATTEMPTS_MAX = 5;
-const NOT_FOUND = 404;
 const POLL_MILLISECONDS = 20;
 
 export class OutgoingTransfer {
@@ -222,9 +221,6 @@ export class OutgoingTransfer {
 			const response = await fetchText({ ...this.#request(), path: SNAPSHOT_OFFSET_PATH });
 			if (response.ok) {
 				return /^\d{1,16}$/.test(response.body) ? Number(response.body) : null;
-			}
-			if (response.status === NOT_FOUND) {
-				return 0;
 			}
 			// A member that has just restarted responds with 503 until it knows its cluster.
 			if (response.status !== null && response.status < 500) {

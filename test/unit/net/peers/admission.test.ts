@@ -36,6 +36,6 @@ test('peer admission: without an incumbent, every process but the clone is admit
 	const admission = withSuspect(0);
 	admission.responsesReceived(1);
 	admission.setIncumbent(null);
-	const verdicts = ['first', 'second', 'third', null].map((id) => admission.judge(id));
-	assert.deepEqual(verdicts, ['admitted', 'clone', 'admitted', 'admitted']);
+	const verdicts = ['first', 'second', 'third'].map((id) => admission.judge(id));
+	assert.deepEqual(verdicts, ['admitted', 'clone', 'admitted']);
 });

@@ -3,6 +3,7 @@ import { afterEach, test } from 'node:test';
 import type { Slot } from '../../../../src/base/brand.ts';
 import { FatalError } from '../../../../src/base/exit-codes.ts';
 import { SeededRandom } from '../../../../src/base/random.ts';
+import { streamHeadersOf } from '../../../../src/net/peers/handshake.ts';
 import { openPeerNetwork } from '../../../../src/net/peers/network.ts';
 import { type PeerTiming, peerTiming } from '../../../../src/net/peers/timing.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
@@ -28,7 +29,9 @@ function send(from: TestMember, to: TestMember, messages: readonly string[], cha
 }
 
 function upgradeResponse(id: string): string {
-	return `HTTP/1.1 101 x\r\nConnection: Upgrade\r\nUpgrade: quorate-raft/1\r\nX-Etcd-Cluster-ID: ${CLUSTER_ID}\r\nX-Server-From: ${id}\r\n\r\n`;
+	const headers = { Connection: 'Upgrade', Upgrade: 'quorate-raft/1', 'X-Etcd-Cluster-ID': CLUSTER_ID, 'X-Server-From': id };
+	const lines = Object.entries({ ...headers, ...streamHeadersOf([], 100) }).map(([name, value]) => `${name}: ${value}\r\n`);
+	return `HTTP/1.1 101 x\r\n${lines.join('')}\r\n`;
 }
 
 function receivedBy(member: TestMember): string[] {
@@ -382,32 +385,4 @@ test('peer network: a placement report stays in order with the control messages'
 	send(a, b, ['timeout now']);
 	await b.received.untilCount(2);
 	assert.deepEqual(receivedBy(b), ['1:report', '1:timeout now']);
-});
-
-test('peer network: a member of an earlier release, which lacks the reports header, receives no report', LIMIT, async () => {
-	const a = await cluster.open(1);
-	const chunks = new Recorder<string>();
-	const url = await cluster.openFakePeer(upgradeResponse('abc2'), (socket) => socket.on('data', (chunk) => chunks.add(text(chunk))));
-	const { links } = a.network;
-	links.setMembers(CLUSTER_ID, [addressOf(a), { slot: 2 as Slot, id: 'abc2', urls: [url], name: '' }], []);
-	for (const [report, message] of [
-		['report while dialing', 'first'],
-		['report while connected', 'second'],
-	] as const) {
-		links.sendReport(2 as Slot, Buffer.from(report));
-		links.send(2 as Slot, control, false, Buffer.from(message));
-		links.flush();
-		await chunks.until((all) => all.join('').includes(message));
-	}
-	assert.doesNotMatch(chunks.values.join(''), /report/);
-});
-
-test('peer network: each connection reports whether the member understands commit promises', LIMIT, async () => {
-	const [a, b] = [await cluster.open(1), await cluster.open(2)];
-	const url = await cluster.openFakePeer(upgradeResponse('abc3'), () => {});
-	const members = [addressOf(a), addressOf(b), { slot: 3 as Slot, id: 'abc3', urls: [url], name: '' }];
-	b.network.links.setMembers(CLUSTER_ID, members.slice(0, 2), []);
-	a.network.links.setMembers(CLUSTER_ID, members, []);
-	await a.ups.until((all) => new Map(all).size === 2);
-	assert.deepEqual(Object.fromEntries(a.ups.values), { 2: true, 3: false });
 });

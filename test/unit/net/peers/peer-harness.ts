@@ -57,8 +57,10 @@ export interface TestMember {
 	readonly directory: string;
 	readonly network: PeerNetwork;
 	readonly url: string;
+	/** The headers with which a test can act as this member's process. */
+	readonly handshake: Readonly<Record<string, string>>;
 	readonly received: Recorder<Received>;
-	readonly ups: Recorder<readonly [Slot, boolean]>;
+	readonly ups: Recorder<Slot>;
 	readonly downs: Recorder<Slot>;
 	readonly unreachables: Recorder<Slot>;
 	/** The members to which an RTT was measured. */
@@ -113,6 +115,7 @@ export class TestCluster {
 			directory,
 			network,
 			url,
+			handshake: network.links.streamHeaders,
 			received: new Recorder(),
 			ups: new Recorder(),
 			downs: new Recorder(),
@@ -127,7 +130,7 @@ export class TestCluster {
 		};
 		network.links.subscribe({
 			received: (from, bytes) => member.received.add({ from, bytes }),
-			linkUp: (other, { takesPromises, takesWitnesses }) => member.ups.add([other, takesPromises && takesWitnesses]),
+			linkUp: (other) => member.ups.add(other),
 			linkDown: (slotDown) => member.downs.add(slotDown),
 			unreachable: (other) => member.unreachables.add(other),
 			rttMeasured: (other) => member.measured.add(other),

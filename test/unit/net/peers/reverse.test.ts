@@ -49,7 +49,7 @@ test('peer network: reverse: frames reach a member that cannot be dialed, also a
 	proxy.disconnect();
 	await a.ups.untilCount(2);
 	await assertDelivers(a, b);
-	assert.deepEqual(a.ups.values[0], [b.slot, true]);
+	assert.equal(a.ups.values[0], b.slot);
 });
 
 test('peer network: reverse: a snapshot reaches a member that cannot be dialed', LIMIT, async (t) => {

@@ -49,12 +49,7 @@ test('peer RPCs: leases: a request reaches the lessor with its 64-bit IDs intact
 	assert.deepEqual(one.leaseRequests, [{ ids: IDS, renew: true, witness: { member: 2, term: 5, match: 9, confirmsTerm: true } }]);
 });
 
-test('peer RPCs: leases: the witness of release 0.5 caps no promise, and confirms no term', () => {
-	const { witness } = LEASES.read('{"renew":true,"ids":["7"],"witness":{"member":2,"term":5}}');
-	assert.deepEqual(witness, { member: 2, term: 5, match: null, confirmsTerm: false });
-});
-
-test('peer RPCs: leases: a request from an earlier release has no witness', () => {
+test('peer RPCs: leases: a request may have no witness', () => {
 	assert.deepEqual(LEASES.read('{"renew":true,"ids":["7"]}'), { ids: [7n], renew: true, witness: null });
 });
 

@@ -4,6 +4,7 @@ import { request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { afterEach, test } from 'node:test';
 import { crc32 } from 'node:zlib';
+import { streamHeadersOf } from '../../../../src/net/peers/handshake.ts';
 import { CHANNEL } from '../../../../src/protocol/messages.ts';
 import { encodePeerFrame, PEER_FRAME_BODY_BYTES_MAX } from '../../../../src/protocol/peer-frame.ts';
 import { addressOf, CLUSTER_ID, introduce, TestCluster, type TestMember, text, UNREACHABLE_URL } from './peer-harness.ts';
@@ -42,8 +43,13 @@ function send(url: string, method: string, headers: Record<string, string> = {})
 	});
 }
 
+/** The handshake of the running member abc2, or else that of a new process. */
+function handshake(): Readonly<Record<string, string>> {
+	return cluster.members.find(({ id }) => id === 'abc2')?.handshake ?? streamHeadersOf([], 100);
+}
+
 function requestStream(member: TestMember, headers: Record<string, string>): Promise<PageResponse> {
-	return send(`${member.url}/raft/stream/control`, 'GET', { Connection: 'Upgrade', Upgrade: 'quorate-raft/1', ...headers });
+	return send(`${member.url}/raft/stream/control`, 'GET', { Connection: 'Upgrade', Upgrade: 'quorate-raft/1', ...handshake(), ...headers });
 }
 
 /** Opens a raw TCP connection. `closed` resolves with everything that was received. */
@@ -58,7 +64,7 @@ function dial(url: string): { readonly socket: Socket; readonly closed: Promise<
 }
 
 function upgradeRequest(headers: Record<string, string>): string {
-	const lines = Object.entries({ Host: 'a', Connection: 'Upgrade', Upgrade: 'quorate-raft/1', ...headers });
+	const lines = Object.entries({ Host: 'a', Connection: 'Upgrade', Upgrade: 'quorate-raft/1', ...handshake(), ...headers });
 	return `GET /raft/stream/control HTTP/1.1\r\n${lines.map(([name, value]) => `${name}: ${value}\r\n`).join('')}\r\n`;
 }
 

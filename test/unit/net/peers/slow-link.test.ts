@@ -5,8 +5,9 @@ import { Duplex } from 'node:stream';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { SeededRandom } from '../../../../src/base/random.ts';
+import { PROGRESS_HEADER } from '../../../../src/net/peers/handshake.ts';
 import { PeerInbound } from '../../../../src/net/peers/inbound.ts';
-import { PEER_PROTOCOL, PeerLink, PROGRESS_HEADER } from '../../../../src/net/peers/link.ts';
+import { PEER_PROTOCOL, PeerLink } from '../../../../src/net/peers/link.ts';
 import { peerTiming } from '../../../../src/net/peers/timing.ts';
 import { Recorder, TestCluster } from './peer-harness.ts';
 
@@ -17,23 +18,20 @@ const CHECKS = 4 * TIMING.silentChecksMax;
 const HUGE = Buffer.alloc(12 * 2 ** 20);
 
 /** Nothing reads from the accepted sockets until the test does. */
-async function openLink(t, { isEarlierRelease = false, checksPerPeerCheck = 1 } = {}) {
+async function openLink(t, { checksPerPeerCheck = 1 } = {}) {
 	const cluster = new TestCluster();
 	const [sockets, ups, responses] = [new Recorder(), new Recorder(), new Recorder()];
 	const drops = [];
-	const header = isEarlierRelease ? '' : `${PROGRESS_HEADER}: ${checksPerPeerCheck * TIMING.checkMilliseconds}\r\n`;
+	const header = `${PROGRESS_HEADER}: ${checksPerPeerCheck * TIMING.checkMilliseconds}\r\n`;
 	const upgrade = `HTTP/1.1 101 x\r\nConnection: Upgrade\r\nUpgrade: ${PEER_PROTOCOL}\r\n${header}\r\n`;
 	const url = await cluster.openFakePeer(upgrade, (socket) => sockets.add(socket));
 	const request = () => ({ url, path: '/', headers: {}, expected: {}, tls: null, timeoutMilliseconds: LIMIT.timeout });
-	const ignore = () => {};
 	const link = new PeerLink(
 		{ timing: TIMING, random: new SeededRandom(1), request, isBulk: true, conflictOf: () => null },
 		{
 			up: () => ups.add('up'),
 			down: (_, reason) => drops.push(reason),
-			responsesReceived: (count) => responses.add(count),
-			probeSent: ignore,
-			probeAnswered: ignore,
+			probeAnswered: () => {},
 		},
 	);
 	t.after(() => {
@@ -41,7 +39,8 @@ async function openLink(t, { isEarlierRelease = false, checksPerPeerCheck = 1 } 
 		return cluster.close();
 	});
 	await ups.untilCount(1);
-	return { link, sockets, ups, responses, drops, checksPerPeerCheck };
+	link.socket.on('data', (chunk) => responses.add(chunk));
+	return { link, sockets, responses, drops, checksPerPeerCheck };
 }
 
 /** Sends one frame, of which one byte arrives before each of the first checks. Returns the number of the check that dropped the link, or null. */
@@ -90,50 +89,6 @@ for (const [what, body] of [
 
 test('slow link: it stays up if the receiver has a longer heartbeat interval', LIMIT, async (t) => {
 	assert.equal(await trickle(await openLink(t, { checksPerPeerCheck: 3 }), HUGE, CHECKS), null);
-});
-
-test('slow link: an earlier release, which reports no progress, gets twice as long to respond to a probe', LIMIT, async (t) => {
-	assert.equal(await trickle(await openLink(t, { isEarlierRelease: true }), Buffer.alloc(1_000), 0), 1 + 2 * TIMING.silentChecksMax);
-});
-
-test('slow link: the timeout for an earlier release doubles until it responds', LIMIT, async (t) => {
-	const { link, sockets, ups, responses } = await openLink(t, { isEarlierRelease: true });
-	const timeouts = [];
-	for (const [at, responds] of [false, false, true].entries()) {
-		await ups.untilCount(at + 1);
-		if (responds) {
-			sockets.values[at].write('x');
-			await responses.untilCount(1);
-		}
-		link.probe();
-		let checks = 0;
-		for (; link.isUp && checks <= CHECKS; checks++) {
-			await nextTurn();
-			link.check();
-		}
-		timeouts.push(checks / TIMING.silentChecksMax);
-	}
-	assert.deepEqual(timeouts, [2, 4, 2]);
-});
-
-test('slow link: the timeout for an earlier release also doubles after a blocked write', LIMIT, async (t) => {
-	const { link, ups, drops } = await openLink(t, { isEarlierRelease: true });
-	const timeouts = [];
-	for (let connection = 1; connection <= 2; connection++) {
-		await ups.untilCount(connection);
-		link.send(HUGE, false);
-		link.flush();
-		let checks = 0;
-		for (; link.isUp && checks <= CHECKS; checks++) {
-			await nextTurn();
-			link.check();
-		}
-		timeouts.push([drops.at(-1), (checks - 1) / TIMING.silentChecksMax]);
-	}
-	assert.deepEqual(timeouts, [
-		['write timed out', 2],
-		['write timed out', 4],
-	]);
 });
 
 test('slow link: the appends that were queued for a lost connection are not sent on the next', LIMIT, async (t) => {

@@ -59,15 +59,20 @@ function send(from: TestMember, to: TestMember, path: string): Promise<boolean> 
 	return new Promise((resolve) => from.network.links.sendSnapshot(outgoing(to, path), resolve));
 }
 
+/** The headers of the first member's requests. */
+function identityTo(member: TestMember): Record<string, string> {
+	return { ...cluster.members[0]?.handshake, 'X-Etcd-Cluster-ID': CLUSTER_ID, 'X-Server-From': 'abc1', 'X-Raft-To': member.id };
+}
+
 /** A manual sender that can stall or send wrong headers. `status` resolves with the HTTP status, or null if the connection broke. */
 function sendByHand(
 	to: TestMember,
 	headers: Record<string, string | number>,
 	path = '/raft/snapshot',
 ): { readonly sender: ClientRequest; readonly status: Promise<number | null> } {
-	const identity = { 'X-Etcd-Cluster-ID': CLUSTER_ID, 'X-Server-From': 'abc1', 'X-Raft-To': to.id };
+	const transfer = { 'X-Raft-Snapshot-Id': 'manual', 'X-Raft-Snapshot-Offset': 0 };
 	const point = { 'X-Raft-Snapshot-Index': 700, 'X-Raft-Snapshot-Term': 4, 'X-Raft-Leader-Term': 5 };
-	const sender = request(`${to.url}${path}`, { method: 'POST', agent: false, headers: { ...identity, ...point, ...headers } });
+	const sender = request(`${to.url}${path}`, { method: 'POST', agent: false, headers: { ...identityTo(to), ...transfer, ...point, ...headers } });
 	const status = new Promise<number | null>((resolve) => {
 		sender.on('response', (response) => {
 			response.resume();
@@ -115,26 +120,20 @@ test('peer snapshot: a second transfer to the same member is rejected while the 
 	assert.equal(b.snapshots.values.length, 1);
 });
 
-test('peer snapshot: an interrupted transfer without an ID leaves no file behind', LIMIT, async () => {
+test('peer snapshot: a transfer without an ID is rejected', LIMIT, async () => {
 	const [, b] = await openPair();
-	const { sender, status } = sendByHand(b, { 'Content-Length': 10 * 2 ** 20 });
-	sender.write(Buffer.alloc(2 ** 20));
-	sender.flushHeaders();
-	await new Promise<void>((resolve) => sender.write(Buffer.alloc(2 ** 20), () => resolve()));
-	sender.destroy();
-	assert.equal(await status, null);
-	await b.lines.until((lines) => lines.includes('failed to receive a snapshot'));
-	assert.deepEqual(await incoming(b), []);
-	assert.deepEqual(b.snapshots.values, []);
+	const point = { 'X-Raft-Snapshot-Index': '700', 'X-Raft-Snapshot-Term': '4', 'X-Raft-Leader-Term': '5', 'X-Raft-Snapshot-Offset': '0' };
+	const response = await fetch(`${b.url}/raft/snapshot`, { method: 'POST', headers: { ...identityTo(b), ...point }, body: '12345' });
+	assert.equal(response.status, 400);
 });
 
 test('peer snapshot: a stalled transfer is aborted', LIMIT, async () => {
-	const [, b] = await openPair({ snapshotStallMilliseconds: 100 });
+	const [, b] = await openPair({ snapshotStallMilliseconds: 100, snapshotResumeMilliseconds: 1 });
 	const { sender, status } = sendByHand(b, { 'Content-Length': 10 * 2 ** 20 });
 	sender.write(Buffer.alloc(1_000));
 	assert.equal(await status, null);
 	await b.lines.until((lines) => lines.includes('failed to receive a snapshot'));
-	assert.deepEqual(await incoming(b), []);
+	await eventually(async () => (await incoming(b)).length === 0, { what: 'the partial file to be deleted' });
 });
 
 test('peer snapshot: a wrong checksum is rejected and leaves no file behind', LIMIT, async () => {
@@ -313,27 +312,8 @@ test('peer snapshot: resume: the leader of an earlier term cannot replace the pa
 test('peer snapshot: resume: the offset of a complete transfer includes the checksum', LIMIT, async () => {
 	const [, b] = await openPair();
 	await resumeByHand(b, await leavePartial(b));
-	const headers = { 'X-Etcd-Cluster-ID': CLUSTER_ID, 'X-Server-From': 'abc1', 'X-Raft-To': b.id, 'X-Raft-Snapshot-Id': 'first' };
+	const headers = { ...identityTo(b), 'X-Raft-Snapshot-Id': 'first' };
 	assert.equal(await (await fetch(`${b.url}/raft/snapshot/offset`, { headers })).text(), '2004');
-});
-
-test('peer snapshot: resume: a member of an older release is sent the whole file again', LIMIT, async (t) => {
-	const [a, b] = await openPair();
-	const lengths: number[] = [];
-	const old = createServer((upload, response) => {
-		if (upload.method !== 'POST') {
-			response.writeHead(404).end();
-		} else if (lengths.push(Number(upload.headers['content-length'])) === 1) {
-			upload.destroy();
-		} else {
-			upload.resume().on('end', () => response.end());
-		}
-	});
-	await new Promise<void>((resolve) => old.listen(0, '127.0.0.1', resolve));
-	t.after(() => old.close().closeAllConnections());
-	route(a, b, `http://127.0.0.1:${(old.address() as AddressInfo).port}`);
-	assert.equal(await send(a, b, await spool(a, 1)), true);
-	assert.deepEqual(lengths, [2 ** 20 + 14, 2 ** 20 + 14]);
 });
 
 function untilReceived(member: TestMember, bytes: number): Promise<unknown> {
@@ -403,26 +383,24 @@ test('peer snapshot: prefix: a bound that is invalid, exceeded or too large for 
 	assert.deepEqual([statuses, await incoming(b)], [[400, 413, 507], []]);
 });
 
-for (const status of [404, 507]) {
-	test(`peer snapshot: prefix: a member that rejects the prefix with ${status} is sent the whole file`, LIMIT, async (t) => {
-		const [a, b] = await openPair();
-		const uploads: unknown[] = [];
-		const other = createServer((upload, response) => {
-			if (upload.method !== 'POST') {
-				response.writeHead(404).end();
-			} else if (uploads.push(upload.headers['content-length'] ?? upload.url) === 1) {
-				response.writeHead(status).end(() => upload.destroy());
-			} else {
-				upload.resume().on('end', () => response.end());
-			}
-		});
-		await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
-		t.after(() => other.close().closeAllConnections());
-		route(a, b, `http://127.0.0.1:${(other.address() as AddressInfo).port}`);
-		const path = await spool(a, 8);
-		a.network.links.sendSnapshotPrefix(outgoing(b, path), 2 ** 24);
-		await eventually(() => uploads.length === 1, { what: 'the prefix' });
-		assert.equal(await send(a, b, path), true);
-		assert.deepEqual(uploads, ['/raft/snapshot/prefix', String(2 ** 23 + 14)]);
+test('peer snapshot: prefix: a member that rejects the prefix is sent the whole file', LIMIT, async (t) => {
+	const [a, b] = await openPair();
+	const uploads: unknown[] = [];
+	const other = createServer((upload, response) => {
+		if (upload.method !== 'POST') {
+			response.end('0');
+		} else if (uploads.push(upload.headers['content-length'] ?? upload.url) === 1) {
+			response.writeHead(507).end(() => upload.destroy());
+		} else {
+			upload.resume().on('end', () => response.end());
+		}
 	});
-}
+	await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
+	t.after(() => other.close().closeAllConnections());
+	route(a, b, `http://127.0.0.1:${(other.address() as AddressInfo).port}`);
+	const path = await spool(a, 8);
+	a.network.links.sendSnapshotPrefix(outgoing(b, path), 2 ** 24);
+	await eventually(() => uploads.length === 1, { what: 'the prefix' });
+	assert.equal(await send(a, b, path), true);
+	assert.deepEqual(uploads, ['/raft/snapshot/prefix', String(2 ** 23 + 14)]);
+});

@@ -81,7 +81,7 @@ test('peer network: strangers: a member without a recorded state and a restored 
 	const [a, b] = [await open(1, RESTORED), await open(2, undefined)];
 	introduce(a, b);
 	await Promise.all([a.ups.untilCount(1), b.ups.untilCount(1)]);
-	assert.deepEqual([a.ups.values[0][0], b.ups.values[0][0]], [b.slot, a.slot]);
+	assert.deepEqual([a.ups.values[0], b.ups.values[0]], [b.slot, a.slot]);
 });
 
 test("peer network: strangers: an old machine with etcd's data is refused even at its listed URL", LIMIT, async (t) => {

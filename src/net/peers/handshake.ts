@@ -1,0 +1,49 @@
+/** The headers with which a process describes itself in the request and the response of an upgrade, and in a snapshot upload. */
+import { randomUUID } from 'node:crypto';
+import type { ProcessId } from './admission.ts';
+
+export type HandshakeHeaders = Readonly<Record<string, unknown>>;
+
+/** How often the sender responds while a probe waits behind bulk data (inbound.ts), in milliseconds. */
+export const PROGRESS_HEADER = 'x-quorate-progress';
+/** Set if the sender's member list has a name for the other side (actors/raft/abstention.ts). */
+export const KNOWN_NAME_HEADER = 'x-quorate-known-name';
+/** The sender's --initial-advertise-peer-urls. They are only reported, and never dialed. */
+export const ADVERTISED_HEADER = 'x-quorate-advertised';
+/** A random ID of the process, which distinguishes a member from its clone. */
+const PROCESS_HEADER = 'x-quorate-process';
+/** Every supported release sends this header, and no other release does. */
+const SUPPORTED_RELEASE_HEADER = 'x-quorate-storage-probes';
+
+/** Release 0.9.0 uses each of these features only with a peer that announces it. This release uses them with every peer. */
+const CAPABILITY_HEADERS = {
+	'x-quorate-reports': '1',
+	'x-quorate-promises': '1',
+	'x-quorate-witnesses': '1',
+	'x-quorate-write-history': '1',
+};
+
+export const UNSUPPORTED_RELEASE_REMEDY = 'stop all members, upgrade them all, and start them';
+
+/** Returns the headers that describe this process. Each call generates a new process ID. */
+export function streamHeadersOf(advertiseUrls: readonly string[], checkMilliseconds: number): Readonly<Record<string, string>> {
+	return {
+		...CAPABILITY_HEADERS,
+		[SUPPORTED_RELEASE_HEADER]: '1',
+		[PROGRESS_HEADER]: String(checkMilliseconds),
+		[PROCESS_HEADER]: randomUUID(),
+		// The path of a Unix socket may contain characters that a header cannot.
+		[ADVERTISED_HEADER]: advertiseUrls.join(',').replace(/[^ -~]/g, '?'),
+	};
+}
+
+/** Returns null unless the headers are the handshake of a supported release. */
+export function processIdOf(headers: HandshakeHeaders | undefined): ProcessId | null {
+	const id = headers?.[PROCESS_HEADER];
+	return typeof id === 'string' && headers?.[SUPPORTED_RELEASE_HEADER] !== undefined ? id : null;
+}
+
+/** Both members log this text, so it names the one that is refused. */
+export function unsupportedReleaseRefusalFor(memberId: string): string {
+	return `member ${memberId} runs a release before 0.9.0, which cannot share a cluster with this release: ${UNSUPPORTED_RELEASE_REMEDY}`;
+}
