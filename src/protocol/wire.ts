@@ -41,7 +41,7 @@ export const WIRE = {
 	snapshot_spooled: { tag: 24, fields: ['to', 'index', 'term', 'path', 'ok'] },
 	send: { tag: 25, fields: ['frames'] },
 	received: { tag: 26, fields: ['from', 'bytes'] },
-	link_up: { tag: 127, fields: ['member', 'knowsName', 'takesPromises', 'takesWitnesses'] },
+	link_up: { tag: 127, fields: ['member', 'knowsName'] },
 	promised: { tag: 142, fields: ['index'] },
 	leader_reconnected: { tag: 90, fields: [] },
 	watchers_changed: { tag: 91, fields: ['hasWatchers'] },

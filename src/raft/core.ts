@@ -13,7 +13,7 @@ import { maybeCampaignAlone, maybeTakeOver, onVoteDurable, tickElection } from '
 import { evictEntries, onCheckpointed } from './compaction.ts';
 import type { BootState, RaftConfig } from './config.ts';
 import { onLeaderLinkDown, onUnreachable } from './failover.ts';
-import type { PeerFeatures, RaftInput } from './input.ts';
+import type { RaftInput } from './input.ts';
 import { Invariants } from './invariants.ts';
 import { endLeaderIteration, hasQuorumContact, maybeCommit, tickLeader } from './leader.ts';
 import { onTransfer } from './leadership-transfer.ts';
@@ -274,7 +274,7 @@ function dispatchHint(replica: Replica, input: Hint): void {
 			}
 			return;
 		case 'link_up':
-			onLinkUp(replica, input.member, input);
+			onLinkUp(replica, input.member);
 			return;
 		case 'watchers_changed':
 			replica.hasWatchers = input.hasWatchers;
@@ -285,7 +285,7 @@ function dispatchHint(replica: Replica, input: Hint): void {
 			replica.tuning?.stalls.onLinkDown(input.member);
 			return;
 		case 'unreachable':
-			replica.takingWitnesses.delete(input.member);
+			replica.reachable.delete(input.member);
 			onUnreachable(replica, input.member);
 			return;
 		case 'priorities':
@@ -308,17 +308,8 @@ function dispatchHint(replica: Replica, input: Hint): void {
 	}
 }
 
-function onLinkUp(replica: Replica, member: Slot, { takesPromises, takesWitnesses }: PeerFeatures): void {
-	if (takesPromises) {
-		replica.takingPromises.add(member);
-	} else {
-		replica.takingPromises.delete(member);
-	}
-	if (takesWitnesses) {
-		replica.takingWitnesses.add(member);
-	} else {
-		replica.takingWitnesses.delete(member);
-	}
+function onLinkUp(replica: Replica, member: Slot): void {
+	replica.reachable.add(member);
 	if (member === replica.leader) {
 		replica.forwardedReads.retry();
 	}

@@ -94,12 +94,8 @@ export function onHeartbeat(replica: Replica, envelope: Envelope, heartbeat: Hea
 	}
 	// The reply needs no fsync: it only confirms that we have not voted in a newer term, and votes are always fsynced before they are sent.
 	const read = replica.isAbstaining ? 0 : heartbeat.read;
-	if (replica.takingPromises.has(envelope.from)) {
-		const match = replica.durableMatch;
-		replica.draft.send(envelope.from, replica.term, { kind: 'heartbeat_status', read, match, hasWatchers: replica.hasWatchers });
-	} else {
-		replica.draft.send(envelope.from, replica.term, { kind: 'heartbeat_reply', read });
-	}
+	const match = replica.durableMatch;
+	replica.draft.send(envelope.from, replica.term, { kind: 'heartbeat_status', read, match, hasWatchers: replica.hasWatchers });
 }
 
 export function onTimeoutNow(replica: Replica, envelope: Envelope): void {

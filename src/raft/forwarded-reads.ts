@@ -75,7 +75,7 @@ export class ForwardedReads {
 		const others = otherWitnesses(reader);
 		const batch = this.#formBatch(reader, others.length === 0 ? null : reader.membership);
 		const { context, leader, term, membership } = batch;
-		if (!reader.takingWitnesses.has(leader)) {
+		if (!reader.reachable.has(leader)) {
 			this.#requestRound(batch);
 			return;
 		}
@@ -165,7 +165,7 @@ export class ForwardedReads {
 		return batch;
 	}
 
-	/** Has the leader confirm its term itself. Every release understands this request. */
+	/** Has the leader confirm its term itself. */
 	#requestRound(batch: Batch): void {
 		batch.isRoundRequested = true;
 		this.#draft.send(batch.leader, batch.term, { kind: 'forward_read', context: batch.context });

@@ -74,9 +74,6 @@ export type RaftInput =
 export interface PeerFeatures {
 	/** True if its member list has the name of this member, which must therefore have run before. */
 	readonly knowsName: boolean;
-	/** The optional messages that its release understands: those of promises.ts, and those of witnesses.ts. */
-	readonly takesPromises: boolean;
-	readonly takesWitnesses: boolean;
 }
 
 /** Identifies a fetch of old entries and its recipient: a follower, or the store if `member` is NO_MEMBER. */

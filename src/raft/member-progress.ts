@@ -8,7 +8,7 @@ export interface MemberProgress {
 	readonly match: Index;
 	/** True if the member has responded within the last election timeout. */
 	readonly isActive: boolean;
-	/** The member's rank as a successor. Absent if the progress comes from a leader of an earlier release. */
+	/** The member's rank as a successor. Absent for the leader itself, and if the progress was fetched from another member. */
 	readonly priority?: number;
 }
 

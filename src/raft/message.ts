@@ -52,11 +52,12 @@ export interface Heartbeat {
 	readonly commit: Index;
 	readonly read: number;
 }
+/** The response to a heartbeat or an append of a stale term. It makes the sender step down. */
 export interface HeartbeatReply {
 	readonly kind: 'heartbeat_reply';
 	readonly read: number;
 }
-/** Replaces HeartbeatReply if the leader understands commit promises. `match` is as in AppendAccepted, or 0 if the sender does not know it. */
+/** The response to a heartbeat of the current term. `match` is as in AppendAccepted, or 0 if the sender does not know it. */
 export interface HeartbeatStatus {
 	readonly kind: 'heartbeat_status';
 	readonly read: number;
@@ -96,7 +97,7 @@ export interface ForwardRead {
 	readonly kind: 'forward_read';
 	readonly context: number;
 }
-/** An `index` of 0 means that the read was rejected. If the receiver understands commit promises, `index` may not be committed yet. */
+/** An `index` of 0 means that the read was rejected. Because of commit promises, `index` may not be committed yet. */
 export interface ReadReply {
 	readonly kind: 'read_reply';
 	readonly context: number;

@@ -65,7 +65,7 @@ function nextPromise(replica: Replica, state: LeaderState, { member, progress, p
 	// forget that member's promises when it applies the removal, so a read could miss an entry that the member has committed.
 	const isChanging = replica.membershipUpTo > log.applied;
 	const isAccessChanging = replica.accessUpTo > progress.commitSent;
-	if (!isWanted || !isResponsive || sent <= known || isChanging || isAccessChanging || !replica.takingPromises.has(member)) {
+	if (!isWanted || !isResponsive || sent <= known || isChanging || isAccessChanging) {
 		return null;
 	}
 	const durable = (slot: Slot): number => (slot === replica.self ? persisted : (state.progress.get(slot)?.match ?? 0));
@@ -87,7 +87,7 @@ export function onCommitPromise(replica: Replica, from: Slot, index: Index): voi
 
 /** Commits the promised entries that this follower has fsynced. */
 export function commitPromised({ state, log, term, install, accessUpTo }: Replica): void {
-	// A leader of release 0.5.0 also promises access changes. Its next append or heartbeat brings the commit index.
+	// A leader does not promise access changes, but the follower enforces that rule too. The next append or heartbeat brings the commit index.
 	if (accessUpTo > log.commit) {
 		return;
 	}

@@ -133,12 +133,11 @@ export function onForwardRead(replica: Replica, envelope: Envelope, message: For
 	}
 }
 
-function witnessOf(replica: Replica, { from: member, term }: Envelope, message: ForwardRead | ReadRequest): Witness | null {
+function witnessOf(replica: Replica, { from: member, term }: Envelope, message: ForwardRead | ReadRequest): Witness {
 	if (message.kind === 'read_request') {
 		// A quorum of another configuration need not overlap with the voters that elect the next leader.
 		const confirmsTerm = message.membershipIndex === replica.membership.index;
 		return { member, term, match: message.match, confirmsTerm };
 	}
-	// An immediate reply may name an uncommitted index. Earlier releases would go on waiting for that index after a leader change has removed it.
-	return replica.takingPromises.has(member) ? { member, term, match: null, confirmsTerm: false } : null;
+	return { member, term, match: null, confirmsTerm: false };
 }

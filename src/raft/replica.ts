@@ -68,10 +68,8 @@ export class Replica {
 	accessUpTo: Index;
 	/** Number of ReadIndex rounds that this process has started, across all terms. */
 	readRounds = 0;
-	/** The members whose release understands commit promises (promises.ts), as of their last connection. Safety does not depend on this set. */
-	readonly takingPromises = new Set<Slot>();
-	/** The reachable members whose release understands the messages of witnesses.ts. Safety does not depend on this set either. */
-	readonly takingWitnesses = new Set<Slot>();
+	/** The members whose link has come up, and that have not been reported unreachable since. Safety does not depend on this set. */
+	readonly reachable = new Set<Slot>();
 	/** True while a client has a watch on this member. */
 	hasWatchers = false;
 	isOnlyVoter = false;

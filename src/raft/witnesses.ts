@@ -11,7 +11,7 @@ import type { Membership } from './state.ts';
 export interface Witness {
 	readonly member: Slot;
 	readonly term: Term;
-	/** The member had committed no later entry on a promise. Null if its release does not report this. */
+	/** The member had committed no later entry on a promise. Null for a ForwardRead, which does not carry it. */
 	readonly match: Index | null;
 	/** True if the member uses the result only after it has confirmed the term with a quorum itself. */
 	readonly confirmsTerm: boolean;
@@ -24,16 +24,16 @@ export interface ReadingMember {
 	readonly term: Term;
 	readonly durableMatch: Index;
 	readonly membership: Membership;
-	readonly takingWitnesses: ReadonlySet<Slot>;
+	readonly reachable: ReadonlySet<Slot>;
 }
 
 const NO_WITNESSES: readonly Slot[] = [];
 
 /** Returns the voters to query besides the leader. The list is empty if none is needed, or if too few are available to complete a quorum. */
-export function otherWitnesses({ self, leader, membership, takingWitnesses }: ReadingMember): readonly Slot[] {
-	if (!takingWitnesses.has(leader) || membership.voters.length === 0 || isQuorum(membership, [self, leader])) {
+export function otherWitnesses({ self, leader, membership, reachable }: ReadingMember): readonly Slot[] {
+	if (!reachable.has(leader) || membership.voters.length === 0 || isQuorum(membership, [self, leader])) {
 		return NO_WITNESSES;
 	}
-	const others = membersOf(membership).filter((slot) => slot !== self && slot !== leader && isVoter(membership, slot) && takingWitnesses.has(slot));
+	const others = membersOf(membership).filter((slot) => slot !== self && slot !== leader && isVoter(membership, slot) && reachable.has(slot));
 	return isQuorum(membership, [self, leader, ...others]) ? others : NO_WITNESSES;
 }

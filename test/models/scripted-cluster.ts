@@ -124,7 +124,7 @@ export class ScriptedCluster {
 
 	#connect(slot: number): void {
 		for (const member of this.#stage.actors.keys()) {
-			this.#step(slot, { kind: 'link_up', member, takesPromises: true, takesWitnesses: true });
+			this.#step(slot, { kind: 'link_up', member, knowsName: false });
 		}
 		this.#step(slot, { kind: 'watchers_changed', hasWatchers: true });
 	}

@@ -19,7 +19,7 @@ const LEASE = Long.fromNumber(7);
 const ADD_LEARNER = { mean: 200 * MILLISECOND, add: 0, addLearner: 1, promote: 0, remove: 0, replace: 0, update: 0, moveLeader: 0 };
 
 export class CountingCluster {
-	constructor(placement, voters, { oldSlot = 0, hasReplica = false, rtt = 200 * MILLISECOND } = {}) {
+	constructor(placement, voters, { hasReplica = false, rtt = 200 * MILLISECOND } = {}) {
 		const plan = focused(drawPlan(1, FOCUS.sites), {
 			members: voters,
 			placement,
@@ -34,7 +34,7 @@ export class CountingCluster {
 			stormMicroseconds: (hasReplica ? 30 : 15) * SECOND,
 			readReplicaPercent: 100,
 			changes: hasReplica ? { ...ADD_LEARNER, membersMax: voters + 1 } : { mean: 0 },
-			network: { delayMicroseconds: rtt / 2, evenMicroseconds: 10, siteMicroseconds: 0, inOrder: true, repeatPercent: 0, oldSlot },
+			network: { delayMicroseconds: rtt / 2, evenMicroseconds: 10, siteMicroseconds: 0, inOrder: true, repeatPercent: 0 },
 			workload: { clients: 0 },
 			leadership: { isAutomatic: false },
 		});

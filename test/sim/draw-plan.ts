@@ -131,7 +131,6 @@ function drawNetwork(dice: Dice): NetworkPlan {
 		snapshotMicroseconds: dice.pick([5, 50, 400]) * MILLISECOND,
 		snapshotLossPercent: dice.pick([0, 5, 40]),
 		siteMicroseconds: dice.pick([0, 0, 5_000]),
-		oldSlot: dice.oneIn(5) ? dice.between(1, 3) : 0,
 	};
 }
 

@@ -292,9 +292,8 @@ export class Network {
 	#noticeConnection(from: SimLinks, to: Slot): void {
 		if (!from.connected.has(to)) {
 			from.connected.add(to);
-			const isCurrent = to !== this.#plan.oldSlot && from.slot !== this.#plan.oldSlot;
 			const knowsName = this.#ports.linksOf(to)?.knowsNameOf(from.slot) === true;
-			from.mailbox.run(() => from.events?.linkUp(to, { knowsName, takesPromises: isCurrent, takesWitnesses: isCurrent }));
+			from.mailbox.run(() => from.events?.linkUp(to, { knowsName }));
 		}
 	}
 

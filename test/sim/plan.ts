@@ -132,8 +132,6 @@ export interface NetworkPlan {
 	readonly outlivesProcess: boolean;
 	readonly snapshotMicroseconds: number;
 	readonly snapshotLossPercent: number;
-	/** The member whose connections behave as with a release that does not understand commit promises, or 0. */
-	readonly oldSlot: number;
 }
 
 export interface DiskPlan {

@@ -1,7 +1,7 @@
 /** Counts the network round trips of each kind of request, in healthy clusters and under faults. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { CountingCluster, KEY, PUT } from './counting-cluster.ts';
+import { CountingCluster, KEY } from './counting-cluster.ts';
 import { MILLISECOND, SECOND } from './timeline.ts';
 
 const reads = (count) => ({ get: count, renewal: count });
@@ -50,11 +50,6 @@ function healthyClusters(placement) {
 	test('sim: round trips: with five voters, a write takes one on the leader and two on a follower', () => {
 		const cluster = new CountingCluster(placement, 5);
 		assert.deepEqual([cluster.writesAt(cluster.leader), cluster.writesAt(cluster.followers[0])], [writes(1), writes(2)]);
-	});
-
-	test('sim: round trips: a write takes two if the follower or its leader runs an earlier release', () => {
-		const cluster = new CountingCluster(placement, 3, { oldSlot: 2 });
-		assert.equal(cluster.unary(cluster.leader === 2 ? 1 : 2, 'KV/Put', PUT), 2);
 	});
 }
 

@@ -132,8 +132,8 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 		this.#outbox.post('raft', { kind: 'received', from, bytes });
 	}
 
-	linkUp(member: Slot, { knowsName, takesPromises, takesWitnesses }: PeerFeatures): void {
-		this.#outbox.post('raft', { kind: 'link_up', member, knowsName, takesPromises, takesWitnesses });
+	linkUp(member: Slot, { knowsName }: PeerFeatures): void {
+		this.#outbox.post('raft', { kind: 'link_up', member, knowsName });
 	}
 
 	linkDown(member: Slot): void {

@@ -348,7 +348,6 @@ export class PeerLink {
 	}
 
 	#becomeUp(socket: Duplex, connection: LinkConnection): void {
-		const { headers } = connection;
 		const state = {
 			kind: 'up' as const,
 			socket,
@@ -384,11 +383,7 @@ export class PeerLink {
 		socket.on('close', () => this.#lose(socket, 'connection lost'));
 		// Clients may have given up while the link was down. The `up` event makes this member resend the proposals that are still wanted.
 		this.#queue.expireAll();
-		this.#events.up({
-			knowsName: headers[KNOWN_NAME_HEADER] !== undefined,
-			takesPromises: true,
-			takesWitnesses: true,
-		});
+		this.#events.up({ knowsName: connection.headers[KNOWN_NAME_HEADER] !== undefined });
 		this.flush();
 	}
 

@@ -63,5 +63,5 @@ test('raft: abstention: no read is confirmed', () => {
 	const member = abstaining();
 	member.receive(2, 3, heartbeat(0, 7));
 	member.receive(3, 3, { kind: 'witness_request', context: 1 });
-	assert.deepEqual([member.sent('heartbeat_reply')[0].message.read, member.sent('witness_reply')], [0, []]);
+	assert.deepEqual([member.sent('heartbeat_status')[0].message.read, member.sent('witness_reply')], [0, []]);
 });

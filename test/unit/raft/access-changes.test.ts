@@ -19,7 +19,6 @@ function forward(member, sequence, text) {
 function changingLeader() {
 	const member = leader({ config, membership: membershipOf([1, 2, 3], { learners: [4] }) });
 	for (const slot of [2, 3, 4]) {
-		member.step({ kind: 'link_up', member: slot, takesPromises: true });
 		member.receive(slot, TERM, accepted(2));
 	}
 	member.outgoing.length = 0;
@@ -46,7 +45,7 @@ test('raft: access changes: promises resume after the announcement', () => {
 	deepEqual(sent(member, 'commit_promise'), ['4 to 2']);
 });
 
-test('raft: access changes: a follower does not commit a change that an earlier release has promised', () => {
+test('raft: access changes: a follower does not commit a change on a promise', () => {
 	const member = new LoneMember({ term: TERM, config });
 	member.receive(2, TERM, { ...append(1, 1, []), entries: [command(2, TERM, 'revoke')] });
 	member.receive(2, TERM, { kind: 'commit_promise', index: 2 });

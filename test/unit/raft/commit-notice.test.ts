@@ -2,11 +2,14 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Index, Term } from '../../../src/base/brand.ts';
-import { accepted, append, LoneMember } from '../../paper/lone-member.ts';
+import { accepted, append, LoneMember, membershipOf } from '../../paper/lone-member.ts';
+
+/** Member 3 is a learner, so it gets no commit promise in place of a notice. */
+const WITH_LEARNER = membershipOf([1, 2], { learners: [3] });
 
 /** A leader in term 2. All followers have its entry 2 and know that it is committed. */
-function leader(): LoneMember {
-	const member = new LoneMember({ config: { defersCommitNotice: true } }).lead();
+function leader(membership = membershipOf([1, 2, 3])): LoneMember {
+	const member = new LoneMember({ membership, config: { defersCommitNotice: true } }).lead();
 	for (const follower of [2, 3]) {
 		member.receive(follower, 2, accepted(2));
 	}
@@ -54,7 +57,7 @@ test('raft: commit notice: without an append, the notice is sent once when the d
 });
 
 test('raft: commit notice: a follower is notified at once of an entry that its client is waiting for', () => {
-	const member = leader();
+	const member = leader(WITH_LEARNER);
 	member.receive(3, 2, { kind: 'forward_propose', boot: 99, sequence: 1, kinds: [1], proposals: [Buffer.from('x')] });
 	member.fsyncAll();
 	member.receive(3, 2, accepted(3));
@@ -83,7 +86,7 @@ test("raft: commit notice: a follower is notified at once of the index that its 
 
 /** Entry 3 comes from a client of member 3, and is committed without that member's acknowledgment. */
 function committedWithoutWriter(): LoneMember {
-	const member = leader();
+	const member = leader(WITH_LEARNER);
 	member.receive(3, 2, { kind: 'forward_propose', boot: 99, sequence: 1, kinds: [1], proposals: [Buffer.from('x')] });
 	member.fsyncAll();
 	member.receive(2, 2, accepted(3));

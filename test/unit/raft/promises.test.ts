@@ -15,7 +15,6 @@ const repliesOf = (member) => member.sent('read_reply').map(({ message }) => mes
 function watchedLeader(membership = membershipOf([1, 2, 3]), hasWatchers = true) {
 	const member = leader({ membership });
 	for (const slot of [...membership.voters.slice(1), ...membership.learners]) {
-		member.step({ kind: 'link_up', member: slot, takesPromises: true });
 		member.receive(slot, TERM, accepted(2));
 		member.receive(slot, TERM, status(0, 2, hasWatchers));
 	}
@@ -32,7 +31,6 @@ function write(member) {
 /** A follower of member 2, which has received entries 2 and 3 and has not fsynced them. */
 function follower(terms = [TERM, TERM]) {
 	const member = new LoneMember({ term: TERM });
-	member.step({ kind: 'link_up', member: 2, takesPromises: true });
 	member.receive(2, TERM, append(1, 1, terms));
 	return member;
 }
@@ -76,10 +74,12 @@ test('raft: promises: a follower that has missed three heartbeats gets none', ()
 	deepEqual(promisesOf(write(member)), [[2, 3]]);
 });
 
-test('raft: promises: a learner and an earlier release get none', () => {
+test('raft: promises: a learner gets none', () => {
 	const member = watchedLeader(membershipOf([1, 2, 3], { learners: [4] }));
-	member.step({ kind: 'link_up', member: 2, takesPromises: false });
-	deepEqual(promisesOf(write(member)), [[3, 3]]);
+	deepEqual(promisesOf(write(member)), [
+		[2, 3],
+		[3, 3],
+	]);
 });
 
 test('raft: promises: none is made while a membership change is pending', () => {

@@ -44,7 +44,7 @@ test('raft: resends: the leader forgets the oldest numbers of a large gap', () =
 test('raft: resends: pending reads are retried when the connection to the leader is restored', () => {
 	const { member } = forwardedTwice();
 	member.step({ kind: 'read_index', requestId: 9, witness: null });
-	member.step({ kind: 'link_up', member: 3, takesPromises: true });
-	member.step({ kind: 'link_up', member: 2, takesPromises: true });
-	deepEqual(member.sent('forward_read').length, 2);
+	member.step({ kind: 'link_up', member: 3 });
+	member.step({ kind: 'link_up', member: 2 });
+	deepEqual([member.sent('forward_read').length, member.sent('read_request').length], [1, 1]);
 });

@@ -117,7 +117,7 @@ function play(member: LoneMember, events: readonly Event[]): void {
 			member.step({ kind: 'tuned', electionTicks: 1 + member.log.length });
 		} else if (one === 'lose') {
 			member.step({ kind: 'link_down', member: 2 as Slot });
-			member.step({ kind: 'link_up', member: 2 as Slot, takesPromises: true });
+			member.step({ kind: 'link_up', member: 2 as Slot });
 			member.core.takeTimeoutProposal();
 		} else if (one === 'apply') {
 			const upTo = member.sentToStore.at(-1)?.index ?? applied;

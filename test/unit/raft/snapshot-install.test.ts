@@ -73,7 +73,7 @@ test('raft: snapshot install: during the install, the member votes and replies t
 	member.fsyncAll();
 	equal(member.sent('vote_reply')[0]?.message.granted, true);
 	member.receive(3, 4, heartbeat());
-	equal(member.sent('heartbeat_reply').at(-1)?.term, 4);
+	equal(member.sent('heartbeat_status').at(-1)?.term, 4);
 });
 
 test('raft: snapshot install: if the leader changes during the install, the new leader is notified', () => {

@@ -9,10 +9,10 @@ const offer = (member, context) => member.receive(2, TERM, { kind: 'read_offer',
 const confirm = (member, from, context, term = TERM) => member.receive(from, term, { kind: 'witness_reply', context }).granted;
 const recipients = (member, kind) => member.sent(kind).map(({ to }) => to);
 
-function follower(membership = FIVE, current = [2, 3, 4, 5, 6]) {
+function follower(membership = FIVE, reachable = [2, 3, 4, 5, 6]) {
 	const member = new LoneMember({ term: TERM, membership });
-	for (const slot of current) {
-		member.step({ kind: 'link_up', member: slot, takesPromises: true, takesWitnesses: true });
+	for (const slot of reachable) {
+		member.step({ kind: 'link_up', member: slot });
 	}
 	member.receive(2, TERM, heartbeat());
 	return member;
@@ -26,8 +26,8 @@ function read(member, requestId = 9) {
 for (const [name, member, expected] of [
 	['five voters query the other followers', () => follower(), [3, 4, 5]],
 	['three voters need no query', () => follower(membershipOf([1, 2, 3])), []],
-	['voters of an earlier release are not queried', () => follower(FIVE, [2, 5]), [5]],
-	['no voter is queried if the leader runs an earlier release', () => follower(FIVE, [3, 4, 5]), []],
+	['voters without a link are not queried', () => follower(FIVE, [2, 5]), [5]],
+	['no voter is queried without a link to the leader', () => follower(FIVE, [3, 4, 5]), []],
 ]) {
 	test(`raft: witnesses: ${name}`, () => {
 		const reader = member();
