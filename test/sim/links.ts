@@ -152,7 +152,7 @@ export class SimLinks implements PeerLinks {
 	}
 
 	setMembers(clusterId: string, members: readonly PeerAddress[], removed: readonly string[]): void {
-		// As in peers/network.ts, a member learns of its own removal from its peers. The roster changes only once the round is released.
+		// As in peers/removal-exit.ts, a member learns of its own removal from its peers. The roster changes only once the round is released.
 		this.mailbox.whenReleased(() => {
 			this.#roster.replace(clusterId, members, removed);
 			this.#refreshPeers();
@@ -239,7 +239,7 @@ export class SimLinks implements PeerLinks {
 		this.#headers.clear();
 	}
 
-	/** Reports the removal after a grace period, as in peers/network.ts. */
+	/** Reports the removal after a grace period, as in peers/removal-exit.ts. */
 	#leave(): void {
 		if (!this.#isLeaving) {
 			this.#isLeaving = true;

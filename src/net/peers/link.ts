@@ -1,6 +1,6 @@
 /**
  * One outgoing connection to a member: dials, writes queued frames, and reconnects with exponential backoff. Only this side sends messages.
- * The other side only responds to probes (empty frames that check liveness and measure the RTT). Driven by network.ts.
+ * The other side only responds to probes (empty frames that check liveness and measure the RTT). Driven by outgoing.ts.
  *
  *   waiting --dial--> dialing --upgraded--> up --lost--> waiting
  *

@@ -1,6 +1,6 @@
 /**
  * The peer transport, as seen by the peer actor. The transport may drop, duplicate and reorder frames (encoded Raft messages). It never resends them
- * after a reconnect. Implemented by peers/network.ts and by the simulator. Callbacks run through the actor's Executor.
+ * after a reconnect. Implemented by peers/links.ts and by the simulator. Callbacks run through the actor's Executor.
  */
 
 import type { Index, Slot, Term } from '../../base/brand.ts';
