@@ -3,7 +3,6 @@
  * last. A member refuses to start on a directory that has data but no identity, so an incomplete import is never served.
  */
 
-import { createHash } from 'node:crypto';
 import { checkOwnPeerUrls } from '../admin/preflight/own-peer-urls.ts';
 import { FatalError } from '../base/exit-codes.ts';
 import type { Config } from '../config/config.ts';
@@ -29,7 +28,7 @@ export async function bootstrapDirectory<T>(
 		if (directory.identity !== null) {
 			throw new FatalError('data_dir_unusable', `--data-dir=${dataDir}: must be empty, but belongs to the member "${directory.identity.name}"`);
 		}
-		const { memberId, clusterId, slot, body } = bootstrapCluster(config, (bytes) => createHash('sha1').update(bytes).digest());
+		const { memberId, clusterId, slot, body } = bootstrapCluster(config);
 		let filled: T;
 		try {
 			filled = await fill(directory.path, body);

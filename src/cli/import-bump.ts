@@ -2,8 +2,8 @@
  * Chooses the amount that an import adds to the revision. Every founding member imports on its own, and all must choose the same amount, so it cannot
  * depend on a clock. The default is a constant, which is too small if an earlier restore has already used it. A backup target shows that.
  */
-import { createHash } from 'node:crypto';
 import { openCertificates } from '../admin/preflight/certificates.ts';
+import { isReport, queryListedPeers } from '../admin/preflight/listed-peers.ts';
 import { FatalError } from '../base/exit-codes.ts';
 import { BUMP_REVISION } from '../base/limits.ts';
 import { reasonOf } from '../base/reason.ts';
@@ -11,7 +11,7 @@ import type { Config } from '../config/config.ts';
 import type { BackupTargetSettings } from '../config/settings/backups.ts';
 import type { PeerTls } from '../net/peers/http-client.ts';
 import { SILENT } from '../protocol/interfaces/logger.ts';
-import { bootstrapCluster, type ClusterBootstrap } from '../runtime/cluster-bootstrap.ts';
+import { bootstrapCluster } from '../runtime/cluster-bootstrap.ts';
 import { runWork } from '../services/backups/run.ts';
 import { findStarted } from '../state/members/joining.ts';
 import { writeLine } from './fatal-exit.ts';
@@ -58,7 +58,7 @@ async function highestBackedUp(config: Config, settings: BackupTargetSettings | 
 	if (!listed.ok) {
 		throw new FatalError(listed.kind === 'settings' ? 'bad_config' : 'snapshot_unusable', listed.reason);
 	}
-	const { clusterId } = identityOf(config);
+	const { clusterId } = bootstrapCluster(config);
 	const relevant = listed.value.backups.filter((backup) => config.initialCluster.length === 1 || backup.clusterId === clusterId);
 	return relevant.reduce((highest, backup) => Math.max(highest, backup.revision), 0);
 }
@@ -74,18 +74,11 @@ async function highestIfReadable(config: Config, settings: BackupTargetSettings)
 	return 0;
 }
 
-function identityOf(config: Config): ClusterBootstrap {
-	return bootstrapCluster(config, (bytes) => createHash('sha1').update(bytes).digest());
-}
-
 /** Returns the bumps of the running founders that have imported the same source. */
 async function bumpsOfPeers(config: Config, source: string): Promise<readonly number[]> {
-	const { fetchMembers } = await import('../net/peers/members-page.ts');
-	const tls = await peerTlsOf(config);
-	const urls = config.initialCluster.filter(({ name }) => name !== config.name).flatMap((member) => member.urls);
-	const reports = await Promise.all(urls.map((url) => fetchMembers(url, tls, PEER_MILLISECONDS)));
-	const { clusterId, memberId } = identityOf(config);
-	const own = reports.filter((report) => 'clusterId' in report).filter((report) => report.clusterId === clusterId);
+	const responses = await queryListedPeers(config, await peerTlsOf(config), PEER_MILLISECONDS);
+	const { clusterId, memberId } = bootstrapCluster(config);
+	const own = responses.filter(isReport).filter((report) => report.clusterId === clusterId);
 	// If this member has run beside them or was removed, they belong to an earlier restore of the same source.
 	const waiting = findStarted(memberId, own) === null ? own.filter(({ members }) => members.some(({ id }) => id === memberId)) : [];
 	const states = waiting.map(({ restoredState = '' }) => restoredState);

@@ -4,6 +4,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isReport, listedPeerUrls, queryListedPeers, reportsOfListedPeers } from '../admin/preflight/listed-peers.ts';
+import { refuseSecondCluster } from '../admin/preflight/separate-stores.ts';
 import { FatalError } from '../base/exit-codes.ts';
 import type { Config } from '../config/config.ts';
 import type { PeerTls } from '../net/peers/http-client.ts';
@@ -20,16 +22,19 @@ import {
 import type { MemberIdentity } from '../storage/data-dir/member-identity.ts';
 import { readAbstention } from '../storage/fs/abstention-marker.ts';
 
-const TIMEOUT_MILLISECONDS = 1_000;
 /** Retries are needed because the queried member may not have applied the `member add` yet. */
 const ROUNDS_MAX = 5;
 const PAUSE_MILLISECONDS = 500;
 const RECHECK_MILLISECONDS = 2_000;
 
-/** Throws if this member would bootstrap its cluster a second time. Unreachable members may not have started yet, so it then starts and abstains. */
+/**
+ * Throws if this member would bootstrap its cluster a second time, or found it beside a peer that runs alone. Unreachable members may not have started
+ * yet, so it then starts and abstains.
+ */
 export async function refuseIfKnown(config: Config, tls: PeerTls, own: { readonly memberId: string; readonly clusterId: string }): Promise<void> {
 	const queryPeers = async (): Promise<readonly ReportedCluster[]> => {
-		const reports = (await queryAll(otherUrls(config), tls)).filter(isMemberList);
+		const reports = await reportsOfListedPeers(config, tls);
+		refuseSecondCluster(config, reports);
 		refuseIfFounded(own, reports);
 		return reports;
 	};
@@ -46,7 +51,7 @@ export async function refuseIfKnown(config: Config, tls: PeerTls, own: { readonl
 export async function awaitRecognition(config: Config, tls: PeerTls, memberId: string): Promise<FatalError | null> {
 	while (readAbstention(config.dataDir)) {
 		await sleep(RECHECK_MILLISECONDS, null, { ref: false });
-		const known = findStarted(memberId, (await queryAll(otherUrls(config), tls)).filter(isMemberList));
+		const known = findStarted(memberId, await reportsOfListedPeers(config, tls));
 		// The marker is read after the responses, because a member removes it before it publishes its name.
 		if (known !== null && readAbstention(config.dataDir)) {
 			return dataLostError(known);
@@ -66,8 +71,7 @@ export interface JoinedMember extends MemberIdentity {
 
 /** Returns this member's identity in an existing cluster. Throws FatalError if the member is not listed or --initial-cluster does not match. */
 export async function joinCluster(config: Config, tls: PeerTls): Promise<JoinedMember> {
-	const urls = otherUrls(config);
-	if (urls.length === 0) {
+	if (listedPeerUrls(config).length === 0) {
 		throw new FatalError(
 			'join_failed',
 			'--initial-cluster: lists only this member, but with --initial-cluster-state=existing it must list all members',
@@ -78,31 +82,27 @@ export async function joinCluster(config: Config, tls: PeerTls): Promise<JoinedM
 	const problems = new Set<string>();
 	for (let round = 1; round <= ROUNDS_MAX; round++) {
 		problems.clear();
-		const responses = await queryAll(urls, tls);
-		const membership = agreedMatch(joining, responses.filter(isMemberList));
+		const responses = await queryListedPeers(config, tls);
+		const reports = responses.filter(isReport);
+		const membership = agreedMatch(joining, reports);
 		if (membership?.ok === true) {
 			const { member, clusterId } = membership;
-			const servesV2 = !responses.filter(isMemberList).some((response) => response.clusterId === clusterId && response.isV2Disabled === true);
+			const servesV2 = !reports.some((response) => response.clusterId === clusterId && response.isV2Disabled === true);
 			// Use only responses that list this member. The cluster ID is not enough, because a member that imported different data has the same ID.
-			const informed = responses.filter(isMemberList).filter(({ members }) => members.some(({ id }) => id === member.id));
+			const informed = reports.filter(({ members }) => members.some(({ id }) => id === member.id));
 			const restoredState = informed.find((response) => response.restoredState !== undefined)?.restoredState;
 			const forwardsV2 = informed.some((response) => response.forwardsV2 === true);
-			const located = urls.flatMap((url, i) =>
-				responses
-					.slice(i, i + 1)
-					.filter(isMemberList)
-					.map((report) => ({ url, report })),
-			);
+			const located = reports.map((report) => ({ url: report.url, report }));
 			const isNew = isConfirmedAsNew(member.id, located);
 			return { memberId: member.id, clusterId, name, initialClusterToken, slot: member.slot, servesV2, forwardsV2, restoredState, isNew };
 		}
 		if (membership !== null) {
 			problems.add(membership.problem);
 		}
-		for (const [i, response] of responses.entries()) {
-			const problem = isMemberList(response) ? problemOf(joining, response) : response.reason;
+		for (const response of responses) {
+			const problem = isReport(response) ? problemOf(joining, response) : response.reason;
 			if (problem !== null) {
-				problems.add(`${urls[i]}: ${problem}`);
+				problems.add(`${response.url}: ${problem}`);
 			}
 		}
 		if (round < ROUNDS_MAX) {
@@ -112,24 +112,7 @@ export async function joinCluster(config: Config, tls: PeerTls): Promise<JoinedM
 	throw new FatalError('join_failed', `--initial-cluster: cannot join the cluster: ${[...problems].join('; ')}`);
 }
 
-/** Loads the HTTP client only if there are peers to query. */
-async function queryAll(urls: readonly string[], tls: PeerTls): Promise<readonly (ReportedCluster | { readonly reason: string })[]> {
-	if (urls.length === 0) {
-		return [];
-	}
-	const { fetchMembers } = await import('../net/peers/members-page.ts');
-	return Promise.all(urls.map((url) => fetchMembers(url, tls, TIMEOUT_MILLISECONDS)));
-}
-
 function problemOf(joining: JoiningMember, reported: ReportedCluster): string | null {
 	const found = matchMember(joining, reported);
 	return found.ok ? null : found.problem;
-}
-
-function isMemberList(response: ReportedCluster | { readonly reason: string }): response is ReportedCluster {
-	return 'members' in response;
-}
-
-function otherUrls({ initialCluster, name }: Config): readonly string[] {
-	return initialCluster.filter((member) => member.name !== name).flatMap(({ urls }) => urls);
 }

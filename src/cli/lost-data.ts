@@ -45,8 +45,7 @@ export function hasPeerWithData(clusterId: string, reports: readonly ReportedClu
 
 /** Returns the backup's name. A backup of revision 1 has no keys to protect. */
 async function newestBackupOf(clusterId: string, settings: BackupTargetSettings): Promise<string | null> {
-	const listing = runWork<'list'>({ task: 'list', where: { settings } });
-	const listed = await Promise.race([listing, sleep(LIST_MILLISECONDS_MAX, null, { ref: false })]);
-	const backups = listed?.ok === true ? listed.value.backups : [];
+	const listed = await runWork<'list'>({ task: 'list', where: { settings } }, () => {}, LIST_MILLISECONDS_MAX);
+	const backups = listed.ok ? listed.value.backups : [];
 	return backups.findLast((backup) => backup.clusterId === clusterId && backup.revision > 1)?.name ?? null;
 }

@@ -3,7 +3,7 @@
  * configuration is validated before the directory is touched. The ports and the identity are checked before any actor starts.
  */
 
-import { createHash, randomInt } from 'node:crypto';
+import { randomInt } from 'node:crypto';
 import { ensureCertificates, logCertificateWarnings, openCertificates } from '../admin/preflight/certificates.ts';
 import { checkOwnPeerUrls } from '../admin/preflight/own-peer-urls.ts';
 import { claimsOf } from '../admin/preflight/port-claims.ts';
@@ -72,7 +72,8 @@ export async function serve(
 	requireInPlace(directory.path);
 	const found = await findFounders(await ensureCertificates({ ...configured, dataDir: directory.path }), directory, logger);
 	const certificates = await openCertificates(found, logger);
-	const findSeparateStore = await refuseSeparateStore(found, directory.identity, certificates.peer);
+	// At a first boot, resolveIdentity queries the peers instead.
+	const findSeparateStore = directory.identity === null ? null : await refuseSeparateStore(found, directory.identity, certificates.peer);
 	const self = await resolveIdentity(found, directory, { tls: certificates.peer, logger, pools });
 	const config = { ...found, ...plan.resolved, enableV2: v2Flag ?? v2Default(directory, logger), ...v2Routing(found, settings, directory) };
 	const ends = { exit: exitWith, exitEndsThreads: endsThreads() };
@@ -121,7 +122,7 @@ export async function serve(
 		(await import('./only-member.ts')).becomeOnlyMember(directory, self.memberId, logger);
 	}
 	await supervisor.start();
-	void findSeparateStore().then((problem) => problem === null || endSoon('data_dir_foreign', problem));
+	void findSeparateStore?.().then((problem) => problem === null || endSoon('data_dir_foreign', problem));
 	void awaitRecognition(config, certificates.peer, self.memberId).then((error) => error === null || endSoon(error.reason, error.message));
 	notice.opened();
 	stop.ready();
@@ -245,7 +246,7 @@ async function resolveIdentity(
 	directory: DataDirectory,
 	{ tls, logger, pools }: { readonly tls: TlsMaterial | null; readonly logger: Logger } & Pick<EarlyThreads, 'pools'>,
 ): Promise<Self> {
-	const founding = bootstrapCluster(config, (bytes) => createHash('sha1').update(bytes).digest());
+	const founding = bootstrapCluster(config);
 	const isFirstBoot = directory.identity === null;
 	if (isFirstBoot) {
 		const isJoining = config.initialClusterState === 'existing';

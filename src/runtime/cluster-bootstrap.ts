@@ -9,8 +9,9 @@ import type { Config } from '../config/config.ts';
 import { COMMAND_KIND, encodeCommand } from '../protocol/command.ts';
 import { MEMBER_IDENTITY } from '../state/auth/identity.ts';
 import { type BootstrapBody, encodeBootstrap } from '../state/members/commands.ts';
-import { clusterIdOf, memberId, type Sha1 } from '../state/members/member-id.ts';
+import { clusterIdOf, memberId } from '../state/members/member-id.ts';
 import type { MemberRecord } from '../state/members/record.ts';
+import { sha1 } from '../storage/fs/sha1.ts';
 
 export interface ClusterBootstrap {
 	readonly memberId: string;
@@ -22,7 +23,7 @@ export interface ClusterBootstrap {
 	readonly body: BootstrapBody;
 }
 
-export function bootstrapCluster(config: Config, sha1: Sha1): ClusterBootstrap {
+export function bootstrapCluster(config: Config): ClusterBootstrap {
 	const members = config.initialCluster
 		.map(({ name, urls }) => ({ name, urls: [...urls].sort(), id: memberId(urls, config.initialClusterToken, sha1) }))
 		.sort((a, b) => (a.id < b.id ? -1 : 1));

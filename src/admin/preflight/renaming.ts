@@ -2,7 +2,6 @@
  * Checks a changed --name. As in etcd, a member may be renamed, but not to the name of another member of its cluster. Such a name indicates a swapped
  * or copied data directory, which could let two processes vote as one member. Read-only.
  */
-import { createHash } from 'node:crypto';
 import { FatalError } from '../../base/exit-codes.ts';
 import type { Config } from '../../config/config.ts';
 import { bootstrapCluster } from '../../runtime/cluster-bootstrap.ts';
@@ -29,7 +28,7 @@ export function rejectNameOfOtherMember(config: Config, identity: MemberIdentity
 function ownerOfName(config: Config, identity: MemberIdentity): string | null {
 	const members = storedMembers(config.dataDir);
 	if (members.length === 0) {
-		const { clusterId, memberId } = bootstrapCluster(config, (bytes) => createHash('sha1').update(bytes).digest());
+		const { clusterId, memberId } = bootstrapCluster(config);
 		return clusterId === identity.clusterId && memberId !== '' ? memberId : null;
 	}
 	// A member that has not started since it was added or restored has no name. Match such members by their URLs in --initial-cluster.

@@ -3,24 +3,20 @@
  * once ran alone stays alone. That is right for a first member that is about to grow, and for a cluster that shrank, was forced or was restored. The
  * options cannot tell these cases from the mistake, so the listed peers are queried. Read-only.
  */
-import { createHash } from 'node:crypto';
 import { idToHex } from '../../base/bytes.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { hasCommonUrl } from '../../base/ip-address.ts';
 import type { Config } from '../../config/config.ts';
 import type { PeerTls } from '../../net/peers/http-client.ts';
 import { bootstrapCluster } from '../../runtime/cluster-bootstrap.ts';
-import type { ReportedCluster } from '../../state/members/joining.ts';
 import { clusterIdOf } from '../../state/members/member-id.ts';
 import { NOT_RESTORED } from '../../state/members/restored-state.ts';
 import { hasJoined } from '../../storage/data-dir/joined-file.ts';
 import type { MemberIdentity } from '../../storage/data-dir/member-identity.ts';
 import { readForcedIndex } from '../../storage/fs/clone-marker.ts';
 import { isSystemError } from '../../storage/fs/durable-files.ts';
-
-interface Peer extends ReportedCluster {
-	readonly url: string;
-}
+import { sha1 } from '../../storage/fs/sha1.ts';
+import { type PeerReport, reportsOfListedPeers } from './listed-peers.ts';
 
 /** The stored cluster of a member that is, or is being forced to be, its only member. */
 interface SoleCluster {
@@ -32,13 +28,10 @@ interface SoleCluster {
 /** Returns the reason why the running member must exit, or null. */
 export type Recheck = () => Promise<string | null>;
 
-const TIMEOUT_MILLISECONDS = 1_000;
 /** Reading a store takes time. One with more log entries is read only if a peer looks like a separate store. */
 const NEW_STORE_ENTRIES_MAX = 1_000;
 const NO_RECHECK: Recheck = () => Promise.resolve(null);
 const JOIN = 'move the data directory aside, and join that cluster with "quorate member add NAME --join --peer-urls URL"';
-
-const sha1 = (bytes: Uint8Array): Uint8Array => createHash('sha1').update(bytes).digest();
 
 /**
  * Throws FatalError data_dir_foreign. The data directory must not be in use. Members that start at the same time cannot see each other yet, so the
@@ -46,7 +39,7 @@ const sha1 = (bytes: Uint8Array): Uint8Array => createHash('sha1').update(bytes)
  */
 export async function refuseSeparateStore(config: Config, identity: MemberIdentity | null, tls: PeerTls): Promise<Recheck> {
 	if (identity === null) {
-		await refuseSecondCluster(config, tls);
+		refuseSecondCluster(config, config.initialClusterState === 'new' ? await reportsOfListedPeers(config, tls) : []);
 		return NO_RECHECK;
 	}
 	const { dataDir } = config;
@@ -60,13 +53,13 @@ export async function refuseSeparateStore(config: Config, identity: MemberIdenti
 	if (!expectsPeers || !(isFounder || config.forceNewCluster || readForcedIndex(dataDir) > 0)) {
 		return NO_RECHECK;
 	}
-	const peers = await queryPeers(config, tls);
+	const peers = await reportsOfListedPeers(config, tls);
 	const isSuspect = peers.some((peer) => isSeparate(config, identity, { peer, hadOthers: false }));
 	const own = await readSoleCluster(config, isSuspect ? Number.POSITIVE_INFINITY : NEW_STORE_ENTRIES_MAX);
 	if (own === null) {
 		return NO_RECHECK;
 	}
-	const conflictWith = (responses: readonly Peer[]): string | null => {
+	const conflictWith = (responses: readonly PeerReport[]): string | null => {
 		const other = responses.find((peer) => isSeparate(config, identity, { peer, hadOthers: own.hadOthers }));
 		return other === undefined ? null : describeConflict(dataDir, other);
 	};
@@ -74,13 +67,12 @@ export async function refuseSeparateStore(config: Config, identity: MemberIdenti
 	if (problem !== null) {
 		throw new FatalError('data_dir_foreign', problem);
 	}
-	return async () => conflictWith(await queryPeers(config, tls));
+	return async () => conflictWith(await reportsOfListedPeers(config, tls));
 }
 
 /** The other founders could form a quorum without the peer, which would keep serving its own store. */
-async function refuseSecondCluster(config: Config, tls: PeerTls): Promise<void> {
-	const peers = config.initialClusterState === 'new' ? await queryPeers(config, tls) : [];
-	const { clusterId } = bootstrapCluster(config, sha1);
+export function refuseSecondCluster(config: Config, peers: readonly PeerReport[]): void {
+	const { clusterId } = bootstrapCluster(config);
 	const alone = peers.find((peer) => peer.members.length === 1 && peer.clusterId !== clusterId);
 	if (alone !== undefined) {
 		const fact = `${alone.url} already serves a cluster of one member, so this member would found a second cluster`;
@@ -90,7 +82,11 @@ async function refuseSecondCluster(config: Config, tls: PeerTls): Promise<void> 
 }
 
 /** True if the peer serves another store than a member that is alone in its cluster. `hadOthers` is true if that cluster was once larger. */
-function isSeparate(config: Config, identity: MemberIdentity, { peer, hadOthers }: { readonly peer: Peer; readonly hadOthers: boolean }): boolean {
+function isSeparate(
+	config: Config,
+	identity: MemberIdentity,
+	{ peer, hadOthers }: { readonly peer: PeerReport; readonly hadOthers: boolean },
+): boolean {
 	const { members, clusterId, restoredState } = peer;
 	const isAlone = members.length === 1;
 	const isSameCluster = clusterId === identity.clusterId;
@@ -110,7 +106,7 @@ function isRestored({ restoredState = NOT_RESTORED }: MemberIdentity): boolean {
 	return restoredState !== NOT_RESTORED;
 }
 
-function describeConflict(dataDir: string, { url }: Peer): string {
+function describeConflict(dataDir: string, { url }: PeerReport): string {
 	const fact = `the directory holds a cluster of one member, but ${url} in --initial-cluster serves a separate store`;
 	const keep = 'to keep the data here instead, stop the other members, start this one, and add them to it';
 	return `--data-dir=${dataDir}: ${fact}: ${JOIN}; ${keep}`;
@@ -124,17 +120,6 @@ function describeLeftOver(config: Config, identity: MemberIdentity, { peerUrls, 
 	const fact = `the directory holds a cluster of only "${identity.name}" at ${peerUrls.join()}, without v3 keys, but the options describe another cluster`;
 	const keep = 'to keep its users and v2 keys instead, start without --initial-cluster and discovery, and run "quorate ctl member update" first';
 	return `--data-dir=${config.dataDir}: ${fact}: move the directory aside, and start again; ${keep}`;
-}
-
-/** Returns the peers in --initial-cluster that respond. */
-async function queryPeers({ initialCluster, name }: Config, tls: PeerTls): Promise<readonly Peer[]> {
-	const urls = initialCluster.filter((member) => member.name !== name).flatMap((member) => member.urls);
-	if (urls.length === 0) {
-		return [];
-	}
-	const { fetchMembers } = await import('../../net/peers/members-page.ts');
-	const responses = await Promise.all(urls.map(async (url) => ({ url, ...(await fetchMembers(url, tls, TIMEOUT_MILLISECONDS)) })));
-	return responses.filter((response) => 'members' in response);
 }
 
 /** Also returns null if the store has applied more than `entriesMax` entries, or cannot be read. Startup reports the latter with its remedy. */

@@ -2,7 +2,6 @@
  * Rebuilds a cluster from its most up-to-date data directory. A copy of that directory becomes a single-member cluster. The copy is swapped in only
  * after it has been read back and verified. The other members become learners with empty directories. The old directories are kept.
  */
-import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { assert, must } from '../../base/assert.ts';
 import { idToHex } from '../../base/bytes.ts';
@@ -16,6 +15,7 @@ import { readJoined } from '../../storage/data-dir/joined-file.ts';
 import { encodeIdentity, IDENTITY_FILE, type MemberIdentity } from '../../storage/data-dir/member-identity.ts';
 import { replaceFile } from '../../storage/fs/durable-files.ts';
 import { markCleanStop } from '../../storage/fs/run-marks.ts';
+import { sha1 } from '../../storage/fs/sha1.ts';
 import { applyLogToCopy } from './apply-log.ts';
 import { copyDirectory, discardCopy, finishDirectory, swapIn } from './copy.ts';
 import { forkPointOf } from './fork-point.ts';
@@ -137,7 +137,7 @@ function nameAndId({ name, memberId }: MemberIdentity): Pick<RebuiltMember, 'nam
 function newIdOf({ survivor, peerUrls }: Destination & { readonly peerUrls: readonly string[] }, now: Date): string {
 	const token = survivor.identity.initialClusterToken;
 	const unixSeconds = Math.floor(now.getTime() / MILLISECONDS_PER_SECOND);
-	return idToHex(addedMemberId({ peerUrls, token, unixSeconds }, (bytes) => createHash('sha1').update(bytes).digest()));
+	return idToHex(addedMemberId({ peerUrls, token, unixSeconds }, sha1));
 }
 
 /** Rereads the copy and replays its log, asserting that it reaches the expected revision and membership. */

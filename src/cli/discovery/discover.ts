@@ -3,13 +3,13 @@
  * records. Only the first boot makes requests; later boots read the result from the data directory.
  */
 
-import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { unreachable } from '../../base/assert.ts';
 import type { Config } from '../../config/config.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { memberId } from '../../state/members/member-id.ts';
 import { readFounders, writeFounders } from '../../storage/data-dir/founders-file.ts';
+import { sha1 } from '../../storage/fs/sha1.ts';
 import { findMembers } from './find-members.ts';
 import { lookUpMembers } from './srv-lookup.ts';
 import { V2Registry } from './v2-registry.ts';
@@ -77,8 +77,4 @@ function sourceOf(discovery: DiscoveryMethod): string {
 		default:
 			return unreachable(discovery);
 	}
-}
-
-function sha1(bytes: Uint8Array): Uint8Array {
-	return createHash('sha1').update(bytes).digest();
 }

@@ -1,5 +1,5 @@
 /** Runs before a member with --statefulset starts: performs the steps of services/statefulset/startup-plan.ts until the pod's volume holds a member. */
-import { createHash, randomUUID } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { openCertificates } from '../../admin/preflight/certificates.ts';
 import { must, unreachable } from '../../base/assert.ts';
@@ -188,7 +188,7 @@ class Preparation {
 		const config = { ...this.#config, dataDir: this.#volume.staging, initialClusterToken: randomUUID() };
 		this.#volume.discardStaged();
 		if (from === null) {
-			const { memberId, clusterId, slot } = bootstrapCluster(config, (bytes) => createHash('sha1').update(bytes).digest());
+			const { memberId, clusterId, slot } = bootstrapCluster(config);
 			const identity = { memberId, clusterId, slot, name, initialClusterToken: config.initialClusterToken, restoredState: NOT_RESTORED };
 			await this.#volume.stage(identity, { servesV2: true, forwardsV2: false });
 		} else {

@@ -1,7 +1,7 @@
 /** Connects membership changes to an API worker. */
 
-import { createHash } from 'node:crypto';
 import { PROGRESS, TRANSFER } from '../../net/peers/rpcs.ts';
+import { sha1 } from '../../storage/fs/sha1.ts';
 import type { ApiContext } from '../wiring.ts';
 import { repeat } from '../wiring.ts';
 import { MemberChanges } from './member-changes.ts';
@@ -10,7 +10,7 @@ import { SelfPromotion } from './self-promotion.ts';
 export function openChanges({ config, worker, peers }: ApiContext): MemberChanges {
 	return new MemberChanges(config, {
 		worker,
-		sha1: (bytes) => createHash('sha1').update(bytes).digest(),
+		sha1,
 		unixSeconds: () => Math.floor(Date.now() / 1_000),
 		fetchPeerProgress: (member, done) => void peers.call(member, PROGRESS, {}).then(done),
 		requestTransfer: (member) => void peers.call(member, TRANSFER, {}),

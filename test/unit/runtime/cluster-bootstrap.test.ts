@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import type { Config } from '../../../src/config/config.ts';
 import { decodeCommand } from '../../../src/protocol/command.ts';
@@ -14,7 +13,7 @@ const THREE = [
 
 function bootstrapAs(name: string, initialCluster: Config['initialCluster']): ClusterBootstrap {
 	const config = { name, initialCluster, initialClusterToken: 'etcd-cluster' } as unknown as Config;
-	return bootstrapCluster(config, (bytes) => createHash('sha1').update(bytes).digest());
+	return bootstrapCluster(config);
 }
 
 test('cluster bootstrap: IDs: the default member has the same IDs as in etcd', () => {

@@ -1,5 +1,4 @@
 /** Queries the peers of a stopped member. Checks that they are up, that they still list the member, and that they can reach its peer port. */
-import { createHash } from 'node:crypto';
 import { createServer } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { FatalError } from '../../../base/exit-codes.ts';
@@ -97,10 +96,7 @@ function* judgeUnresponsive(where: string, responses: readonly PeerResponse[], r
 function judgeFirstBoot(config: Config, views: readonly ReportedCluster[]): Promise<readonly Finding[]> {
 	return findingsOf(config.name, () => {
 		if (config.initialClusterState === 'new') {
-			refuseIfFounded(
-				bootstrapCluster(config, (bytes) => createHash('sha1').update(bytes).digest()),
-				views,
-			);
+			refuseIfFounded(bootstrapCluster(config), views);
 			return;
 		}
 		const match = agreedMatch(config, views) ?? matchMember(config, views[0] as ReportedCluster);
