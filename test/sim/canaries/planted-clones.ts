@@ -7,7 +7,7 @@ export const PLANTED_CLONES: readonly PlantedBug[] = [
 	{
 		...ADMISSION,
 		name: 'clone-waits',
-		about: 'as in 0.7.0, a clone is refused only while its member is connected, so it is adopted at the next partition',
+		about: 'a clone is refused only while its member is connected, so it is adopted at the next partition',
 		find: 'this.#clones.add(id);',
 		replace: '',
 		seedsMax: 100,
