@@ -56,6 +56,15 @@ export const FOCUS = {
 		leases: { clients: 2, lockPercent: 80 },
 		clones: { isEnabled: true, mean: SECOND },
 	},
+	/** Members restart faster than their last responses to probes arrive. */
+	quickRestarts: {
+		...CALM,
+		electionTicks: 3,
+		network: { delayMicroseconds: 20_000 },
+		faults: { ...NO_FAULTS, crash: 500 * MILLISECOND, partition: 5 * SECOND, clog: 300 * MILLISECOND, restartMicroseconds: 10 * MILLISECOND },
+		leases: { clients: 2, lockPercent: 80 },
+		clones: { isEnabled: true, mean: SECOND },
+	},
 	/** A minority loses its disks and boots again, while partitions and crashes leave other members behind. */
 	lostDisks: LOST_DISKS,
 	lostDisksOfFive: { ...LOST_DISKS, members: 5 },

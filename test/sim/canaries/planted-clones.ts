@@ -15,6 +15,7 @@ export const PLANTED_CLONES: readonly PlantedBug[] = [
 	{
 		...ADMISSION,
 		name: 'restart-taken-for-clone',
+		focus: 'quickRestarts',
 		about: 'any response to a probe convicts a suspect, even one that the previous process of a restarted member had sent',
 		find: 'if (this.#responses > earlierProbes) {',
 		replace: 'if (earlierProbes >= 0) {',
