@@ -7,7 +7,7 @@ export const PLANTED_CLONES: readonly PlantedBug[] = [
 	{
 		...ADMISSION,
 		name: 'clone-waits',
-		about: 'as in 0.7.0, a clone is refused only while its member is connected, so it is adopted at the next partition',
+		about: 'a clone is refused only while its member is connected, so it is adopted at the next partition',
 		find: 'this.#clones.add(id);',
 		replace: '',
 		seedsMax: 100,
@@ -15,6 +15,7 @@ export const PLANTED_CLONES: readonly PlantedBug[] = [
 	{
 		...ADMISSION,
 		name: 'restart-taken-for-clone',
+		focus: 'quickRestarts',
 		about: 'any response to a probe convicts a suspect, even one that the previous process of a restarted member had sent',
 		find: 'if (this.#responses > earlierProbes) {',
 		replace: 'if (earlierProbes >= 0) {',
