@@ -1,5 +1,6 @@
 /** The headers with which a process describes itself in the request and the response of an upgrade, and in a snapshot upload. */
 import { randomUUID } from 'node:crypto';
+import { CAPABILITY_HEADERS } from '../../protocol/versions/last-release.ts';
 import type { ProcessId } from './admission.ts';
 
 export type HandshakeHeaders = Readonly<Record<string, unknown>>;
@@ -14,14 +15,6 @@ export const ADVERTISED_HEADER = 'x-quorate-advertised';
 const PROCESS_HEADER = 'x-quorate-process';
 /** Every supported release sends this header, and no other release does. */
 const SUPPORTED_RELEASE_HEADER = 'x-quorate-storage-probes';
-
-/** Release 0.9.0 uses each of these features only with a peer that announces it. This release uses them with every peer. */
-const CAPABILITY_HEADERS = {
-	'x-quorate-reports': '1',
-	'x-quorate-promises': '1',
-	'x-quorate-witnesses': '1',
-	'x-quorate-write-history': '1',
-};
 
 export const UNSUPPORTED_RELEASE_REMEDY = 'stop all members, upgrade them all, and start them';
 
