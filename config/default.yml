@@ -144,7 +144,7 @@ snapshot-catchup-entries: 5000
 
 # ---- Limits ----
 
-# Maximum size of a client request. From 1KiB to 32MiB.
+# Maximum size of a client request. From 1.0 KiB to 32.0 MiB.
 max-request-bytes: 1572864
 
 # Serve the JSON gateway at /v3.
@@ -540,7 +540,7 @@ api-workers: 0
 watch-workers: 1
 
 # Memory for requests and responses in flight. When it is in use, further large requests and responses wait. 0 means a
-# third of the memory limit beyond 160 MiB, and follows changes of that limit. From 0 to 256TiB.
+# third of the memory limit beyond 160 MiB, and follows changes of that limit. From 0 B to 256.0 TiB.
 memory-budget: 0
 
 # Which resources are monitored for load shedding. memory: the process's memory. all: also each API worker's heap usage,
@@ -573,5 +573,5 @@ lane-requests-max: 4096
 
 # Maximum total size of the writes that an API worker has proposed and not yet completed. Further writes wait. All
 # workers together propose at most 48 MiB. A value above the default raises that total in proportion, up to 48 MiB per
-# worker, but a burst of writes at a follower can then time out. From 1MiB to 4GiB.
+# worker, but a burst of writes at a follower can then time out. From 1.0 MiB to 4.0 GiB.
 lane-bytes-max: 67108864

@@ -1,9 +1,9 @@
 /** Loads and runs the actors assigned to one thread, which can be the main thread. Each thread imports only the code of its own actors. */
 
-import type { TestPipe } from '../src/clients/testing/inside/controls.ts';
 import type { Role } from '../src/protocol/routes.ts';
 import type { ActorOpeners } from '../src/runtime/threads/actor-thread.ts';
 import type { ThreadTask } from '../src/runtime/threads/control.ts';
+import type { TestPipe } from '../src/services/test-controls/controls.ts';
 import { setHeldDirectories } from '../src/storage/fs/held-directories.ts';
 
 const OPENERS: ActorOpeners = {
@@ -50,6 +50,6 @@ async function keepLogsOffDataDisk({ actors, config }: ThreadTask): Promise<void
 
 /** Lets quorate/testing control actors on the main thread. The controls are imported here so that they use the same classes as the actors. */
 export async function attachTestControls(pipe: TestPipe): Promise<void> {
-	const { serveTestControls } = await import('../src/clients/testing/inside/controls.ts');
+	const { serveTestControls } = await import('../src/services/test-controls/controls.ts');
 	await serveTestControls(pipe);
 }

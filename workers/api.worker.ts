@@ -2,7 +2,6 @@
 
 import { ApiActor } from '../src/actors/api/api-actor.ts';
 import type { ApiActorOptions } from '../src/actors/api/options.ts';
-import { FACTS_PATH } from '../src/admin/doctor/member/facts.ts';
 import { toSlot } from '../src/base/brand.ts';
 import { ticksOf } from '../src/base/duration.ts';
 import { PROTOCOL_VERSION } from '../src/base/version.ts';
@@ -25,6 +24,7 @@ import type { FrontEnd } from '../src/server/transport/front-end.ts';
 import { prepareClientPort } from '../src/server/transport/wiring.ts';
 import { openV2, watchV2Exposure } from '../src/server/v2/wiring.ts';
 import type { ApiContext } from '../src/server/wiring.ts';
+import { FACTS_PATH } from '../src/services/member-facts/facts.ts';
 import { openMigrations } from '../src/services/migration/wiring.ts';
 import { LmdbReaders } from '../src/storage/lmdb/reader-provider.ts';
 import { separateWalOf } from '../src/storage/wal/files/location.ts';
@@ -100,7 +100,7 @@ async function openFeatures(context: ApiContext) {
 	}));
 	const facts = factsRoute(FACTS_PATH, async () => {
 		const cpuWait = measureCpuWait();
-		const { collectFacts } = await import('../src/admin/doctor/member/collect.ts');
+		const { collectFacts } = await import('../src/services/member-facts/collect.ts');
 		const collected = await collectFacts(config, self.memberId, readers.sizes().usedBytes);
 		return { ...collected, processId: self.boot.toString(16), cpuWaitMs: await cpuWait };
 	});

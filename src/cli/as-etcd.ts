@@ -1,8 +1,8 @@
 /** Adapts a member that was called as `etcd` to what etcd's users and scripts expect: the default data directory and the process name. */
 import { existsSync } from 'node:fs';
 import type { Configured } from '../config/load.ts';
+import { programArguments } from '../daemon/program-name.ts';
 import { setTitle } from './process-title.ts';
-import { programArguments } from './program-name.ts';
 
 /** Renames the process, and returns the configuration with etcd's default data directory. An existing NAME.quorate is still used. */
 export function becomeEtcd(configured: Configured): Configured {

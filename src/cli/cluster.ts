@@ -7,13 +7,13 @@ import type { ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { endProcess } from '../daemon/fatal-exit.ts';
+import { onStopSignals } from '../daemon/stop-signals.ts';
 import { terminalLines } from '../runtime/logging/terminal-format.ts';
 import { boundNaturalExit } from '../runtime/process/exit.ts';
 import { ignoreSignals, isOnTerminal } from '../runtime/process/ignored-signals.ts';
 import { findNode } from '../runtime/process/pinned-node.ts';
 import { MAIN_SCRIPT, startChild } from './child.ts';
-import { endProcess } from './fatal-exit.ts';
-import { onStopSignals } from './stop-signals.ts';
 
 const SECURED = 'secured';
 const MEMBERS = ['a', 'b', 'c'] as const;

@@ -1,7 +1,7 @@
 /** The subcommands of `quorate` other than the daemon and `quorate ctl`. Each is loaded on demand. */
 import { suggestion } from '../base/arguments/suggestions.ts';
-import { endProcess } from './fatal-exit.ts';
-import { ETCD_PROGRAMS, PROXY_NAMES, SHORT_NAMES } from './program-name.ts';
+import { endProcess } from '../daemon/fatal-exit.ts';
+import { ETCD_PROGRAMS, PROXY_NAMES, SHORT_NAMES } from '../daemon/program-name.ts';
 
 /** Resolves only once the command has finished. */
 type Run = (argv: readonly string[]) => Promise<void>;
@@ -10,7 +10,7 @@ export const COMMANDS: ReadonlyMap<string, () => Promise<Run>> = new Map<string,
 	['check', async () => (await import('./check-latency.ts')).runCheck],
 	['config', async () => (await import('./config-check.ts')).runConfig],
 	['doctor', runCtl],
-	['import', async () => (await import('./import.ts')).runImport],
+	['import', async () => (await import('../daemon/restore/import.ts')).runImport],
 	['pki', async () => (await import('./pki.ts')).runPki],
 	['recover', async () => (await import('./recover.ts')).runRecover],
 	['test-cluster', async () => (await import('./test-cluster.ts')).runTestCluster],

@@ -3,9 +3,7 @@
  * source, in the format of a configuration file. Errors are reported as at startup. The option table is in src/config.
  */
 
-import { hasData } from '../admin/preflight/has-data.ts';
-import { withJoinedIfAny } from '../admin/preflight/joined.ts';
-import { checkTlsFiles } from '../admin/preflight/tls-check.ts';
+import type { UsageError } from '../base/arguments/command-line.ts';
 import { EXIT_CODES } from '../base/exit-codes.ts';
 import type { Config } from '../config/config.ts';
 import { effectiveText } from '../config/effective.ts';
@@ -16,9 +14,11 @@ import { inspect } from '../config/launch/inspect.ts';
 import type { ReadFile } from '../config/load.ts';
 import type { Environment } from '../config/read-environment.ts';
 import { type HasData, isListIgnored } from '../config/sources/restart.ts';
-import type { UsageError } from './arguments/command-line.ts';
-import { printOrExit, writeLine } from './fatal-exit.ts';
-import { planComments, planThreads } from './thread-plan.ts';
+import { printOrExit, writeLine } from '../daemon/fatal-exit.ts';
+import { hasData } from '../daemon/preflight/has-data.ts';
+import { withJoinedIfAny } from '../daemon/preflight/joined.ts';
+import { checkTlsFiles } from '../daemon/preflight/tls-check.ts';
+import { planComments, planThreads } from '../daemon/thread-plan.ts';
 
 export type ConfigCheck =
 	| { readonly kind: 'text'; readonly text: string }

@@ -4,20 +4,20 @@ import { existsSync } from 'node:fs';
 import module from 'node:module';
 import { join } from 'node:path';
 import { isatty } from 'node:tty';
-import { hasData } from '../admin/preflight/has-data.ts';
-import { checkLmdbAddon } from '../admin/preflight/lmdb-addon.ts';
 import { JOINED_FILE } from '../base/invitations.ts';
 import { readConfigFile } from '../config/file-on-disk.ts';
 import { type Configured, loadConfig } from '../config/load.ts';
 import { LOGGING_OPTIONS } from '../config/options/logging.ts';
+import { printOrExit } from '../daemon/fatal-exit.ts';
+import { hasData } from '../daemon/preflight/has-data.ts';
+import { checkLmdbAddon } from '../daemon/preflight/lmdb-addon.ts';
+import { programArguments, programName } from '../daemon/program-name.ts';
 import { STANDARD_ERROR } from '../runtime/logging/non-blocking.ts';
 import { takeTestPipe } from '../runtime/process/test-variable.ts';
 import { disableFsync } from '../storage/fs/fsync.ts';
 import { becomeEtcd } from './as-etcd.ts';
 import { COMMANDS, rejectMisspelledCommand } from './commands.ts';
-import { printOrExit } from './fatal-exit.ts';
 import { setUpProcess } from './process-setup.ts';
-import { programArguments, programName } from './program-name.ts';
 import { markFinished } from './unfinished.ts';
 
 /** True if a join option is set, or if the member originally joined with a token. */
@@ -30,10 +30,10 @@ function mayJoin({ config, settings }: Configured): boolean {
 /** Completes the configuration of a member that finds its cluster through a StatefulSet or a join token. */
 async function resolveMembership(configured: Configured): Promise<Configured> {
 	if (configured.config.statefulset !== '') {
-		const { preparePod } = await import('./statefulset/prepare.ts');
+		const { preparePod } = await import('../daemon/statefulset/prepare.ts');
 		return { ...configured, config: await preparePod(configured.config) };
 	}
-	return mayJoin(configured) ? (await import('./join-by-token.ts')).resolveJoin(configured) : configured;
+	return mayJoin(configured) ? (await import('../daemon/join-by-token.ts')).resolveJoin(configured) : configured;
 }
 
 /**
@@ -85,9 +85,9 @@ async function main(): Promise<void> {
 	if (configured.config.unsafeNoFsync) {
 		disableFsync();
 	}
-	const { startThreads } = await import('./early-threads.ts');
+	const { startThreads } = await import('../daemon/early-threads.ts');
 	const threads = startThreads(configured.config);
-	const { serve } = await import('./serve.ts');
+	const { serve } = await import('../daemon/serve.ts');
 	await serve(configured, launcher, threads);
 	await scheduleCodeCacheSave();
 }

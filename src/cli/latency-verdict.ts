@@ -1,6 +1,6 @@
 /** Derives a --tuning recommendation from the measured RTTs and fsync latencies, and formats the report. */
 
-import type { Measured } from '../admin/preflight/fsync-latency.ts';
+import type { Measured } from '../admin/doctor/fsync-latency.ts';
 import { ELECTION_MARGIN, FSYNCS_PER_ELECTION, RTTS_PER_ELECTION } from '../base/election-factors.ts';
 import { quantile } from '../base/quantile.ts';
 import { TUNED_ELECTION_MILLISECONDS_MAX, TUNED_ELECTION_MILLISECONDS_MIN, TUNING_TICK_MILLISECONDS } from '../config/ticks.ts';

@@ -2,9 +2,10 @@
  * Starts the daemon and the commands that share its entry point. If this Node is supported, this file imports main.ts. Otherwise it runs main.ts in a
  * child process, using the Node binary installed with quorate. This file must import only code that old Node versions can run.
  */
+
+import { endProcess, writeLine } from '../daemon/fatal-exit.ts';
 import { findNode, isNodeSupported, TESTED_MAJORS } from '../runtime/process/pinned-node.ts';
 import { MAIN_SCRIPT } from './child.ts';
-import { endProcess, writeLine } from './fatal-exit.ts';
 import { hidePasswords } from './process-title.ts';
 import { reexec } from './reexec.ts';
 

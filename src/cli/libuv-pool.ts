@@ -3,8 +3,8 @@
  * aborts the process without a message if a thread cannot be started.
  */
 import { access } from 'node:fs';
+import { endProcess } from '../daemon/fatal-exit.ts';
 import { threadHeadroom } from '../runtime/process-limits.ts';
-import { endProcess } from './fatal-exit.ts';
 
 const SIZE_VARIABLE = 'UV_THREADPOOL_SIZE';
 const THREADS_MAX = 16;

@@ -3,13 +3,13 @@
  * other modules are imported dynamically, because a module loaded before the caches are enabled is recompiled at every startup.
  */
 
+import { PROXY_NAMES, programArguments, programName } from '../daemon/program-name.ts';
 import { ignoreSignals } from '../runtime/process/ignored-signals.ts';
 import { ignoreTlsVariable } from '../runtime/process/tls-variable.ts';
 import { setHeapFloor } from '../runtime/threads/heap-floor.ts';
 import { COMPILE_CACHE, enableCompileCache } from './compile-cache.ts';
 import { startLibuvPool } from './libuv-pool.ts';
 import { hidePasswords } from './process-title.ts';
-import { PROXY_NAMES, programArguments, programName } from './program-name.ts';
 import { failUnlessFinished } from './unfinished.ts';
 
 ignoreSignals();

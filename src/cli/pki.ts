@@ -5,6 +5,8 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError } from '../base/exit-codes.ts';
 import { reasonOf } from '../base/reason.ts';
+import { replaceCertificate } from '../daemon/certificate-file.ts';
+import { printOrExit } from '../daemon/fatal-exit.ts';
 import {
 	AUTHORITY,
 	noteIssued,
@@ -22,8 +24,6 @@ import type { CertifiedKey } from '../net/tls/x509-library.ts';
 import { normalizeSerial } from '../net/trust/revocation-list.ts';
 import { isMissing } from '../storage/fs/durable-files.ts';
 import { type PkiArguments, readPkiArguments } from './arguments/pki.ts';
-import { replaceCertificate } from './certificate-file.ts';
-import { printOrExit } from './fatal-exit.ts';
 
 const AUTHORITY_YEARS = 10;
 const CERTIFICATE_YEARS = 1;

@@ -1,8 +1,9 @@
 /** Sets up a server process to exit with the proper code on an unhandled error, or when its launcher (the parent process, if any) dies. */
+
+import { endSoon, writeLine } from '../daemon/fatal-exit.ts';
 import { toFailure } from '../runtime/failure.ts';
 import { boundNaturalExit } from '../runtime/process/exit.ts';
 import { type LauncherPipe, watchLauncher } from '../runtime/process/launcher-pipe.ts';
-import { endSoon, writeLine } from './fatal-exit.ts';
 
 /** Returns null if the process has no launcher. */
 export function setUpProcess(): LauncherPipe | null {

@@ -1,9 +1,13 @@
 /** The entry point of `quorate grpc-proxy start` and `quorate gateway start`: parses the flags, serves, and stops on a signal. */
 import { randomInt } from 'node:crypto';
-import type { FlagValues } from '../admin/ctl/flag-values.ts';
-import { ensureCertificates, openCertificates } from '../admin/preflight/certificates.ts';
+import type { FlagValues } from '../base/arguments/flag-values.ts';
 import { EXIT_CODES } from '../base/exit-codes.ts';
 import { SeededRandom } from '../base/random.ts';
+import { endWithCode } from '../daemon/fatal-exit.ts';
+import { ensureCertificates, openCertificates } from '../daemon/preflight/certificates.ts';
+import { programArguments, withProgramName } from '../daemon/program-name.ts';
+import { onStopSignals } from '../daemon/stop-signals.ts';
+import { openServiceNotice } from '../daemon/systemd/service-notice.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
 import { formatAddress } from '../proxy/address.ts';
 import { type ProxyCommand, readArguments } from '../proxy/arguments.ts';
@@ -15,11 +19,7 @@ import { openGrpcProxy } from '../proxy/grpc-proxy.ts';
 import { readSettings } from '../proxy/settings.ts';
 import { openJsonLogger } from '../runtime/logging/json-logger.ts';
 import { exitWith } from '../runtime/process/exit.ts';
-import { endWithCode } from './fatal-exit.ts';
 import { setUpProcess } from './process-setup.ts';
-import { programArguments, withProgramName } from './program-name.ts';
-import { onStopSignals } from './stop-signals.ts';
-import { openServiceNotice } from './systemd/service-notice.ts';
 import { markFinished } from './unfinished.ts';
 
 const SEEDS = 2 ** 32;

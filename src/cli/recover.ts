@@ -4,19 +4,19 @@ import { accessSync, constants } from 'node:fs';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Input } from '../admin/ctl/input.ts';
-import { destinationProblem, finishInterruptedSwap } from '../admin/recovery/copy.ts';
-import { type Findings, investigate } from '../admin/recovery/findings.ts';
-import { type Plan, rebuildCluster } from '../admin/recovery/rebuild.ts';
-import { describeFindings, describeRebuilt, toJson } from '../admin/recovery/report.ts';
-import type { Survivor } from '../admin/recovery/survivor.ts';
 import { EXIT_CODES, FatalError } from '../base/exit-codes.ts';
 import { BUMP_REVISION } from '../base/limits.ts';
+import { endProcess, printOrExit } from '../daemon/fatal-exit.ts';
+import { destinationProblem, finishInterruptedSwap } from '../daemon/recovery/copy.ts';
+import { type Findings, investigate } from '../daemon/recovery/findings.ts';
+import { type Plan, rebuildCluster } from '../daemon/recovery/rebuild.ts';
+import { describeFindings, describeRebuilt, toJson } from '../daemon/recovery/report.ts';
+import type { Survivor } from '../daemon/recovery/survivor.ts';
 import { toFailure } from '../runtime/failure.ts';
 import { hasLockFile, type LockResult, lockDirectory } from '../storage/data-dir/lock.ts';
 import { describeHolder, lockBySocket } from '../storage/data-dir/socket-lock.ts';
 import { isWritable } from '../storage/fs/permissions.ts';
 import { type RecoverArguments, readRecoverArguments } from './arguments/recover.ts';
-import { endProcess, printOrExit } from './fatal-exit.ts';
 
 type RecoverOptions = Extract<RecoverArguments, { kind: 'recover' }>;
 

@@ -5,12 +5,12 @@
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
+import { endProcess, writeLine } from '../daemon/fatal-exit.ts';
+import { openNotifySocket } from '../daemon/systemd/notify-socket.ts';
 import { exitWith } from '../runtime/process/exit.ts';
 import { isOnTerminal } from '../runtime/process/ignored-signals.ts';
 import { LAUNCHER_FD } from '../runtime/process/launcher-pipe.ts';
 import { startChild } from './child.ts';
-import { endProcess, writeLine } from './fatal-exit.ts';
-import { openNotifySocket } from './systemd/notify-socket.ts';
 
 const FORWARDED = ['SIGINT', 'SIGTERM', 'SIGUSR2'] as const;
 /** The time allowed for relaying the child's last notifications after it has exited. */

@@ -2,10 +2,10 @@
 
 import { spawn } from 'node:child_process';
 import { fstatSync } from 'node:fs';
+import { type CommandSpec, readCommandLine, usageError } from '../base/arguments/command-line.ts';
 import { startCluster } from '../clients/testing/cluster.ts';
+import { printOrExit } from '../daemon/fatal-exit.ts';
 import { exitWith } from '../runtime/process/exit.ts';
-import { type CommandSpec, readCommandLine, usageError } from './arguments/command-line.ts';
-import { printOrExit } from './fatal-exit.ts';
 
 const TEST_CLUSTER: CommandSpec = {
 	name: 'test-cluster',

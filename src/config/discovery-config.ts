@@ -25,7 +25,7 @@ export interface V3Discovery {
 	readonly key: string;
 	readonly ca: string;
 	readonly user: string;
-	/** The only secret in a configuration. It never leaves the main thread (cli/serve.ts). */
+	/** The only secret in a configuration. It never leaves the main thread (daemon/serve.ts). */
 	readonly password: string;
 }
 

@@ -2,6 +2,7 @@
 
 import { showDuration } from '../base/duration.ts';
 import { showBytes } from '../base/text/quantities.ts';
+import { wrap } from '../base/text/wrap.ts';
 import { environmentName, GROUPS, type OptionName, optionSpec, shownDefault } from './options/table.ts';
 
 /** The name under which the server was called. */
@@ -107,18 +108,4 @@ export function rangeText(name: OptionName): string {
 		default:
 			return '';
 	}
-}
-
-/** Wraps text into indented, newline-terminated lines of at most `columns` characters. */
-export function wrap(text: string, indent: string, columns: number): string {
-	let line = indent;
-	let out = '';
-	for (const word of text.split(' ')) {
-		if (line.length > indent.length && line.length + 1 + word.length > columns) {
-			out += `${line}\n`;
-			line = indent;
-		}
-		line += line.length > indent.length ? ` ${word}` : word;
-	}
-	return `${out}${line}\n`;
 }

@@ -1,5 +1,7 @@
 /** Generates config/default.yml, which lists every option with its default and help. Run `npm run fix` to update that file. */
-import { rangeText, wrap } from './help.ts';
+
+import { wrap } from '../base/text/wrap.ts';
+import { rangeText } from './help.ts';
 import { GROUPS, type OptionName, optionSpec, shownDefault } from './options/table.ts';
 
 const COLUMNS = 120;

@@ -17,28 +17,14 @@ const outdir = join(root, 'dist');
  * daemon that uses the compile cache, and the commands other than the daemon.
  */
 const ENTRIES = {
-	'src/cli': [
-		'launcher',
-		'launch',
-		'main',
-		'daemon',
-		'cluster',
-		'check-data',
-		'import',
-		'check-latency',
-		'import-pitr',
-		'log-archive',
-		'pki',
-		'renewal',
-		'take-over',
-		'recover',
-		'proxy',
-	],
-	'src/cli/discovery': ['discover'],
+	'src/cli': ['launcher', 'launch', 'main', 'daemon', 'cluster', 'check-latency', 'pki', 'recover', 'proxy'],
+	'src/daemon': ['check-data', 'log-archive', 'renewal', 'take-over'],
+	'src/daemon/restore': ['import', 'import-pitr'],
+	'src/daemon/discovery': ['discover'],
 	'src/cli/etcdutl': ['main'],
 	'src/cli/trial': ['main'],
 	'src/packaging/lmdb-addon': ['main'],
-	'src/cli/statefulset': ['prepare'],
+	'src/daemon/statefulset': ['prepare'],
 	'src/admin/doctor': ['examination'],
 	'src/runtime': ['compiled-files'],
 	'src/net/tls': ['x509-library'],
@@ -108,7 +94,7 @@ const otherEntries = (folder) => ({
 const onlyRole = (role) => ({
 	name: 'only-role',
 	setup(bundle) {
-		bundle.onResolve({ filter: /(\.worker|\/inside\/controls)\.ts$/ }, ({ path }) =>
+		bundle.onResolve({ filter: /(\.worker|\/test-controls\/controls)\.ts$/ }, ({ path }) =>
 			path === `./${role}.worker.ts` ? null : { path, external: true },
 		);
 	},

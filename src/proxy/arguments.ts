@@ -1,9 +1,9 @@
 /** Parses the command lines of `quorate grpc-proxy` and `quorate gateway` into flag values, help text or a one-line error. */
-import type { Command } from '../admin/ctl/command-tree.ts';
-import type { Flag } from '../admin/ctl/flag.ts';
-import type { FlagValues } from '../admin/ctl/flag-values.ts';
-import { flagLines } from '../admin/ctl/help.ts';
-import { parse } from '../admin/ctl/parse.ts';
+import type { Command } from '../base/arguments/command-tree.ts';
+import type { Flag } from '../base/arguments/flag.ts';
+import type { FlagValues } from '../base/arguments/flag-values.ts';
+import { flagLines } from '../base/arguments/help.ts';
+import { parse } from '../base/arguments/parse-command.ts';
 
 export type Arguments =
 	| { readonly kind: 'help'; readonly text: string }

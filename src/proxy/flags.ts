@@ -1,5 +1,5 @@
 /** The flags of `quorate grpc-proxy start`, with etcd's names and defaults. Some are ignored, and those for unsupported features are rejected. */
-import { type Flag, ignoredFlag } from '../admin/ctl/flag.ts';
+import { type Flag, ignoredFlag } from '../base/arguments/flag.ts';
 
 export const PROXY_FLAGS: readonly Flag[] = [
 	{ name: 'endpoints', type: 'strings', default: '127.0.0.1:2379', help: 'client URLs of the members, or of another proxy' },

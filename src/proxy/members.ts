@@ -3,9 +3,9 @@
  * proxies registered under that key prefix. Registrations use etcd's format, which lets etcd and quorate proxies discover each other.
  */
 
-import { aborted } from '../admin/ctl/concurrency/signals.ts';
 import type { Lease } from '../clients/library/lease.ts';
 import type { Client } from '../clients/library/node.ts';
+import { aborted } from '../clients/signals.ts';
 import { etcdserverpb } from '../protocol/etcdpb/generated/messages.js';
 import type { Logger } from '../protocol/interfaces/logger.ts';
 

@@ -1,16 +1,17 @@
 /** Derives the gRPC proxy's settings from its flags. All flags are validated before any listener or connection is opened. */
+
 import { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import type { ConnectionOptions } from 'node:tls';
-import { discoverEndpoints } from '../admin/ctl/discover.ts';
-import { normalizeEndpoints, withHost } from '../admin/ctl/endpoint-list.ts';
-import { Failure } from '../admin/ctl/failure.ts';
-import type { FlagValues } from '../admin/ctl/flag-values.ts';
-import { tlsOptions } from '../admin/ctl/global-flags.ts';
+import { Failure } from '../base/arguments/failure.ts';
+import type { FlagValues } from '../base/arguments/flag-values.ts';
 import { FatalError } from '../base/exit-codes.ts';
 import { reasonOf } from '../base/reason.ts';
+import { normalizeEndpoints, withHost } from '../clients/flags/endpoint-list.ts';
+import { discoverEndpoints } from '../clients/flags/srv-endpoints.ts';
+import { tlsOptions } from '../clients/flags/tls-options.ts';
 import type { Config } from '../config/config.ts';
 import { type Configured, loadConfig } from '../config/load.ts';
 import { hostPortOf } from '../net/bind-url.ts';

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { scanData } from '../../src/admin/preflight/data-check.ts';
+import { scanData } from '../../src/daemon/preflight/data-check.ts';
 import { SILENT } from '../../src/protocol/interfaces/logger.ts';
 import { executePut } from '../../src/state/mvcc/execute.ts';
 import { LATEST } from '../../src/state/mvcc/latest-tree.ts';

@@ -40,6 +40,14 @@ test('tidy: layers: no import points to a higher top-level folder', () => {
 	assert.deepEqual(wrong, []);
 });
 
+test('tidy: layers: the daemon and the proxies import no tool and no page of the dashboard', () => {
+	const isTool = (path: string): boolean => /^src\/(admin|cli|packaging|clients\/(dashboard|testing))\//.test(path);
+	const wrong = FILES.filter(({ path }) => !isTool(path)).flatMap(({ path, imports }) =>
+		imports.filter(isTool).map((tool) => `${path} imports ${tool}`),
+	);
+	assert.deepEqual(wrong, []);
+});
+
 test('tidy: layers: the product imports nothing from tests or benchmarks', () => {
 	const wrong = FILES.filter((file) => file.imports.some((target) => /^(test|bench)\//.test(target) || target.startsWith('..'))).map(
 		({ path }) => path,
@@ -125,7 +133,7 @@ test('tidy: packages: npm audit --omit=dev covers every package that the product
 
 test('tidy: layers: the dashboard imports only types from the server', () => {
 	const wrong = FILES.filter(isPage).flatMap((file) =>
-		file.valueImports.filter((target) => isOwn(target) && !/^src\/(clients\/(dashboard|status)|base\/text)\//.test(target)),
+		file.valueImports.filter((target) => isOwn(target) && !/^src\/(clients\/dashboard|status|base\/text)\//.test(target)),
 	);
 	assert.deepEqual(wrong, []);
 });

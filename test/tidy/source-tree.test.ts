@@ -26,7 +26,7 @@ test('tidy: source tree: static, dynamic and type-only imports are recognized', 
 	const file = sourceFiles('test/tidy').find(({ path }) => path === 'test/tidy/documents.test.ts');
 	assert.ok(file?.imports.includes('src/config/load.ts') && file.imports.includes('test/tidy/source-tree.ts') && file.imports.includes('node:fs'));
 	const daemon = sourceFiles('src/cli').find(({ path }) => path === 'src/cli/daemon.ts');
-	assert.ok(daemon?.imports.includes('src/cli/serve.ts'), 'a dynamic import');
+	assert.ok(daemon?.imports.includes('src/daemon/serve.ts'), 'a dynamic import');
 	const actor = sourceFiles('src/protocol/interfaces').find(({ path }) => path === 'src/protocol/interfaces/api-worker.ts');
 	assert.ok(actor?.imports.includes('src/base/brand.ts') && !actor.valueImports.includes('src/base/brand.ts'), 'a type-only import');
 });

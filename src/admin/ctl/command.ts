@@ -3,17 +3,17 @@
  * on demand.
  */
 
-import type { Command as CommandOf } from './command-tree.ts';
-import { EXIT, Failure } from './failure.ts';
-import type { FlagValues } from './flag-values.ts';
+import type { Command as CommandOf } from '../../base/arguments/command-tree.ts';
+import { EXIT, Failure } from '../../base/arguments/failure.ts';
+import type { FlagValues } from '../../base/arguments/flag-values.ts';
 import type { Input } from './input.ts';
 import type { Output } from './output.ts';
 import type { Session } from './session.ts';
 
-export type { Flag, FlagType } from './flag.ts';
+export type { Flag, FlagType } from '../../base/arguments/flag.ts';
 export { EXIT, Failure };
 
-export type Command = CommandOf<Run>;
+export type Command = CommandOf<() => Promise<Run>>;
 export type Run = (context: Context) => Promise<void>;
 
 export interface Context {

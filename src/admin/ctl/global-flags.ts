@@ -1,14 +1,13 @@
 /** The global flags, their ETCDCTL_* environment variables, and the connection options derived from them. */
-import { readFileSync } from 'node:fs';
-import type { ConnectionOptions } from 'node:tls';
+
+import type { FlagValues } from '../../base/arguments/flag-values.ts';
 import { type Environment, variableName, variablesWith } from '../../base/arguments/variables.ts';
 import { showGoDuration } from '../../base/duration.ts';
-import { reasonOf } from '../../base/reason.ts';
 import { timerBound } from '../../base/timer-bound.ts';
+import { normalizeEndpoints } from '../../clients/flags/endpoint-list.ts';
+import { tlsOptions } from '../../clients/flags/tls-options.ts';
 import type { ChannelOptions } from '../../clients/library/channel.ts';
 import { EXIT, Failure, type Flag } from './command.ts';
-import { normalizeEndpoints } from './endpoint-list.ts';
-import type { FlagValues } from './flag-values.ts';
 
 export const FORMATS = ['fields', 'json', 'protobuf', 'simple', 'table'] as const;
 export type Format = (typeof FORMATS)[number];
@@ -139,39 +138,4 @@ export async function userOf(
 	}
 	const colon = user.indexOf(':');
 	return colon === -1 ? { name: user, password: await promptForPassword() } : { name: user.slice(0, colon), password: user.slice(colon + 1) };
-}
-
-/** Returns null if no TLS flag is set (https URLs use TLS regardless). The prefix `dest-` selects the flags for a mirror's destination. */
-export function tlsOptions(flags: FlagValues, prefix: '' | 'dest-' = ''): ConnectionOptions | null {
-	const files = { cert: readFlagFile(flags, `${prefix}cert`), key: readFlagFile(flags, `${prefix}key`), ca: readFlagFile(flags, `${prefix}cacert`) };
-	if ((files.cert === null) !== (files.key === null)) {
-		throw new Failure(
-			EXIT.badArguments,
-			`--${prefix}${files.cert === null ? 'key' : 'cert'} requires --${prefix}${files.cert === null ? 'cert' : 'key'}`,
-		);
-	}
-	const isUnverified = prefix === '' && flags.isOn('insecure-skip-tls-verify');
-	if (files.cert === null && files.ca === null && !isUnverified && flags.isOn(`${prefix}insecure-transport`)) {
-		return null;
-	}
-	return {
-		...(files.cert === null || files.key === null ? {} : { cert: files.cert, key: files.key }),
-		...(files.ca === null ? {} : { ca: files.ca }),
-		...(isUnverified ? { rejectUnauthorized: false } : {}),
-	};
-}
-
-export function readFlagFile(flags: FlagValues, name: string): Buffer | null {
-	const path = flags.text(name);
-	if (path === '') {
-		if (flags.isGiven(name)) {
-			throw new Failure(EXIT.badArguments, `empty string is passed to --${name} option`);
-		}
-		return null;
-	}
-	try {
-		return readFileSync(path);
-	} catch (error) {
-		throw new Failure(EXIT.badArguments, `--${name}=${path}: ${reasonOf(error)}`);
-	}
 }

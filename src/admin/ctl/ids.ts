@@ -1,7 +1,7 @@
 /** Parses and formats lease and member IDs, which are written in hexadecimal. */
 import type Long from 'long';
+import { EXIT, Failure } from '../../base/arguments/failure.ts';
 import { hexFromLong, longFromBigint } from '../../protocol/etcdpb/long-id.ts';
-import { EXIT, Failure } from './failure.ts';
 
 const LEASE_MAX = 2n ** 63n - 1n;
 const MEMBER_MAX = 2n ** 64n - 1n;

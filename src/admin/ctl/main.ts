@@ -1,15 +1,15 @@
 /** The entry point of `quorate ctl`: parses the arguments and runs the selected command. */
 import type { Writable } from 'node:stream';
+import type { FlagValues } from '../../base/arguments/flag-values.ts';
+import { helpOf, nameOf } from '../../base/arguments/help.ts';
+import { type ParseResult, parse, subcommandSuggestion } from '../../base/arguments/parse-command.ts';
 import { must } from '../../base/assert.ts';
 import { timerBound } from '../../base/timer-bound.ts';
 import { EXIT, Failure, type Run } from './command.ts';
 import { ROOT } from './commands.ts';
-import type { FlagValues } from './flag-values.ts';
 import { channelOptions, readEnvironment, settingsOf } from './global-flags.ts';
-import { helpOf, nameOf } from './help.ts';
 import { Input, type Source } from './input.ts';
 import { Output } from './output.ts';
-import { type ParseResult, parse, subcommandSuggestion } from './parse.ts';
 import { Session, textOfError } from './session.ts';
 
 /** The parts of `process` that commands use, so that tests can replace them. */
@@ -29,7 +29,7 @@ export async function runCtl(argv: readonly string[], io: ProcessIo = process, n
 	return code;
 }
 
-async function run(parsed: ParseResult<Run>, out: Output, io: ProcessIo): Promise<number> {
+async function run(parsed: ParseResult<() => Promise<Run>>, out: Output, io: ProcessIo): Promise<number> {
 	if (parsed.kind === 'error') {
 		io.stderr.write(`Error: ${parsed.problem}\nRun '${nameOf(parsed.path)} --help' for usage.\n`);
 		return EXIT.error;
@@ -88,7 +88,7 @@ function sessionOf(flags: FlagValues, input: Input): Session {
 		channel: () =>
 			channelOptions(flags, {
 				password: async (prompt) => (await import('./password.ts')).promptPassword(prompt, input),
-				endpoints: async () => (await import('./discover.ts')).discoverEndpoints(flags),
+				endpoints: async () => (await import('../../clients/flags/srv-endpoints.ts')).discoverEndpoints(flags),
 			}),
 		commandMs: timerBound(flags.milliseconds('command-timeout')),
 		token: flags.text('auth-jwt-token'),

@@ -1,6 +1,6 @@
 /** Prompts for a password. On a terminal the input is not echoed. Otherwise the password is the next line of standard input. */
 import type { ReadStream } from 'node:tty';
-import { EXIT, Failure } from './failure.ts';
+import { EXIT, Failure } from '../../base/arguments/failure.ts';
 import type { Input } from './input.ts';
 
 const CONTROL_C = '\x03';

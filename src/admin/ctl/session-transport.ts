@@ -1,12 +1,12 @@
 /** Runs the client library's watches, leases and locks over a command's session, with the command's timeout, token and error messages. */
 import type Long from 'long';
+import { EXIT, Failure } from '../../base/arguments/failure.ts';
 import { CODECS } from '../../clients/library/grpc-transport.ts';
 import { isResumable, type WatchTransport } from '../../clients/library/resumed-watch.ts';
 import { DroppedError, GRPC, isFromLearner, type RpcError } from '../../clients/library/rpc-error.ts';
 import type { TransportOptions } from '../../clients/library/transport.ts';
 import type { Method, Methods, WatchCreateRequest } from '../../clients/library/wire.ts';
 import type { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
-import { EXIT, Failure } from './failure.ts';
 import { LEASE, WATCH } from './methods.ts';
 import { type RpcResponse, responseOf, type Session, type Stream, textOfError } from './session.ts';
 

@@ -1,11 +1,11 @@
 /** A command's connection to the cluster: typed gRPC calls with the command timeout, retries, and errors worded like etcdctl's. */
 
+import { EXIT, Failure } from '../../base/arguments/failure.ts';
 import { outcomeOfText } from '../../base/error-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { Channel, ChannelOptions } from '../../clients/library/channel.ts';
 import type { Call, CallOptions } from '../../clients/library/connection.ts';
 import { adviceAppended, GRPC, isFromLearner, isOldAuthRevision, RpcError } from '../../clients/library/rpc-error.ts';
-import { EXIT, Failure } from './failure.ts';
 import type { Method } from './methods.ts';
 
 export interface RpcResponse<Response> {

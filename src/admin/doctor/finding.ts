@@ -1,6 +1,6 @@
 /** The findings of `doctor` (what is wrong, where, why it matters, and the remedy) and its exit codes. */
 
-export { listOf } from '../../clients/status/member-title.ts';
+export { listOf } from '../../status/member-title.ts';
 
 export type Severity = 'critical' | 'warning';
 

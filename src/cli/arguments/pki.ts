@@ -1,7 +1,8 @@
 /** Parses the command line of `quorate pki`. */
-import type { FlagValues } from '../../admin/ctl/flag-values.ts';
+
+import { type CommandSpec, type Help, helpOf, readCommandLine, type UsageError, usageError } from '../../base/arguments/command-line.ts';
+import type { FlagValues } from '../../base/arguments/flag-values.ts';
 import { suggestion } from '../../base/arguments/suggestions.ts';
-import { type CommandSpec, type Help, helpOf, readCommandLine, type UsageError, usageError } from './command-line.ts';
 
 export type PkiArguments =
 	| Help

@@ -1,6 +1,6 @@
 /** Parses the command line of `quorate recover`. */
-import { type CommandSpec, type Help, readCommandLine, type UsageError, usageError } from './command-line.ts';
-import { BUMP_MAX } from './import.ts';
+import { type CommandSpec, type Help, readCommandLine, type UsageError, usageError } from '../../base/arguments/command-line.ts';
+import { BUMP_MAX } from '../../daemon/restore/arguments.ts';
 
 export type RecoverArguments =
 	| Help

@@ -1,16 +1,16 @@
 /** The process entry point of `etcdutl`: the command tree, and etcdutl's exit codes. Unlike etcdctl, it reads no environment variables. */
 import { type Command, type Context, EXIT, Failure, type Flag, type Run } from '../../admin/ctl/command.ts';
-import { helpOf, nameOf } from '../../admin/ctl/help.ts';
 import { Input } from '../../admin/ctl/input.ts';
 import { RESTORE_FLAGS } from '../../admin/ctl/maintenance/flags.ts';
 import { Output } from '../../admin/ctl/output.ts';
-import { parse, subcommandSuggestion } from '../../admin/ctl/parse.ts';
 import { help, version } from '../../admin/ctl/utility/help.ts';
+import { helpOf, nameOf } from '../../base/arguments/help.ts';
+import { parse, subcommandSuggestion } from '../../base/arguments/parse-command.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { writeLine } from '../../daemon/fatal-exit.ts';
+import { programArguments } from '../../daemon/program-name.ts';
 import { useNativeChecksums } from '../../storage/fs/crc32.ts';
-import { writeLine } from '../fatal-exit.ts';
 import { setUpProcess } from '../process-setup.ts';
-import { programArguments } from '../program-name.ts';
 import { markFinished } from '../unfinished.ts';
 import { defrag } from './defrag.ts';
 import { hashKv } from './hash-kv.ts';

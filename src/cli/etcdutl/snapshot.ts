@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { type Context, EXIT, Failure } from '../../admin/ctl/command.ts';
 import { fileArgument, importFlagsOf, status as printStatus } from '../../admin/ctl/maintenance/snapshot.ts';
 import { EXIT_CODES } from '../../base/exit-codes.ts';
+import { readImportArguments } from '../../daemon/restore/arguments.ts';
+import { importFile } from '../../daemon/restore/import.ts';
 import { readV2Default, readV2Forwarding } from '../../storage/data-dir/v2-default.ts';
 import { exportSnapshot } from '../../storage/etcd/export.ts';
-import { readImportArguments } from '../arguments/import.ts';
-import { importFile } from '../import.ts';
 import { findSource, withLock } from './source.ts';
 import { withStoredData } from './stored-data.ts';
 

@@ -5,13 +5,13 @@
  * restart would commit these entries too. With several voters, the directory alone cannot show which of them were committed.
  */
 import { type Context, EXIT, Failure } from '../../admin/ctl/command.ts';
-import { DraftView } from '../../admin/recovery/draft-view.ts';
-import { findOwnWal } from '../../admin/recovery/own-wal.ts';
-import { hasUncertainEntries, replayInto } from '../../admin/recovery/replay.ts';
-import { isLogBehindStore, type Survivor, surveyDirectory } from '../../admin/recovery/survivor.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { DraftView } from '../../daemon/recovery/draft-view.ts';
+import { findOwnWal } from '../../daemon/recovery/own-wal.ts';
+import { hasUncertainEntries, replayInto } from '../../daemon/recovery/replay.ts';
+import { isLogBehindStore, type Survivor, surveyDirectory } from '../../daemon/recovery/survivor.ts';
 import { hasEtcdData } from '../../storage/data-dir/etcd-barrier.ts';
 import { isSystemError } from '../../storage/fs/durable-files.ts';
 import { hasCleanStop } from '../../storage/fs/run-marks.ts';

@@ -1,9 +1,9 @@
 /** Parses the command line of `quorate trial`. */
 import { resolve } from 'node:path';
-import type { FlagValues } from '../../admin/ctl/flag-values.ts';
 import { SOURCE_FLAGS } from '../../admin/ctl/migrate/commands.ts';
+import { type CommandSpec, type Help, readCommandLine, type UsageError, usageError } from '../../base/arguments/command-line.ts';
+import type { FlagValues } from '../../base/arguments/flag-values.ts';
 import { MILLISECONDS_PER_DAY } from '../../base/duration.ts';
-import { type CommandSpec, type Help, readCommandLine, type UsageError, usageError } from '../arguments/command-line.ts';
 
 export interface TrialArguments {
 	readonly kind: 'trial';

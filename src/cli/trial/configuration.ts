@@ -1,5 +1,5 @@
 /** Checks etcd's configuration as a member would at its start. This only reads files, and the temporary member never gets the configuration. */
-import { checkTlsFiles, type TlsCheck } from '../../admin/preflight/tls-check.ts';
+
 import { variablesWith } from '../../base/arguments/variables.ts';
 import type { Config } from '../../config/config.ts';
 import { readConfigFile, readingOnce } from '../../config/file-on-disk.ts';
@@ -9,6 +9,7 @@ import { type Invocation, isOptionVariable, optionOfVariable, SHARED_WITH_CLIENT
 import type { ReadFile } from '../../config/load.ts';
 import type { Environment } from '../../config/read-environment.ts';
 import { readFlags } from '../../config/read-flags.ts';
+import { checkTlsFiles, type TlsCheck } from '../../daemon/preflight/tls-check.ts';
 import { combine, type Problems } from './problems.ts';
 
 export interface ConfigurationCheck extends Problems, Pick<TlsCheck, 'peerTls'> {

@@ -1,16 +1,16 @@
 /** `quorate trial`: runs the steps until they finish, fail or are interrupted, and then removes the copy. See docs/how-to/trial.md. */
 import { constants } from 'node:os';
-import { Failure } from '../../admin/ctl/failure.ts';
 import { Input } from '../../admin/ctl/input.ts';
 import { readSourceFlags } from '../../admin/ctl/migrate/source-flags.ts';
-import { checkLmdbAddon } from '../../admin/preflight/lmdb-addon.ts';
+import { usageError } from '../../base/arguments/command-line.ts';
+import { Failure } from '../../base/arguments/failure.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { endWithCode, printOrExit } from '../../daemon/fatal-exit.ts';
+import { checkLmdbAddon } from '../../daemon/preflight/lmdb-addon.ts';
 import { exitWith } from '../../runtime/process/exit.ts';
 import { isOnTerminal } from '../../runtime/process/ignored-signals.ts';
 import type { SourceOptions } from '../../services/migration/source.ts';
 import { problemOfSource } from '../../services/migration/source-problems.ts';
-import { usageError } from '../arguments/command-line.ts';
-import { endWithCode, printOrExit } from '../fatal-exit.ts';
 import { readTrialArguments, TRIAL, type TrialArguments } from './arguments.ts';
 import { checkConfiguration } from './configuration.ts';
 import { deferred } from './deferred.ts';

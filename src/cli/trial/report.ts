@@ -1,7 +1,7 @@
 /** The result of a trial, and its text. With --json, the same object is printed, so its fields must remain backward compatible. */
 
 import { showMs, showRate, sizeText } from '../../base/text/quantities.ts';
-import { wrap } from '../../config/help.ts';
+import { wrap } from '../../base/text/wrap.ts';
 import { type FileRead, fileReadText } from '../../config/launch/files-read.ts';
 import type { Footprint } from './copy.ts';
 import type { Comparison } from './expected-keys.ts';

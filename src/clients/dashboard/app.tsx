@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { showAge } from '../../base/text/quantities.ts';
 import type { Alert, ClusterState } from '../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../status/member-title.ts';
+import { titleOf } from '../../status/member-title.ts';
 import { AlertsView } from './alerts/view.tsx';
 import { MigrationPanel } from './cluster/migration.tsx';
 import { ClusterView } from './cluster/view.tsx';

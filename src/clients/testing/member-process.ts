@@ -1,5 +1,5 @@
 /**
- * Starts, controls (inside/controls.ts) and kills one member's process on behalf of a test. The member exits when its pipes to the test process
+ * Starts, controls (services/test-controls/controls.ts) and kills one member's process on behalf of a test. The member exits when its pipes to the test process
  * close, which happens even if the test crashes. A running member does not keep the test process alive.
  */
 import { type ChildProcess, spawn } from 'node:child_process';

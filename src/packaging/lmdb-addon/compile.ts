@@ -19,7 +19,7 @@ import {
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { applyPatch, parsePatch } from '../../clients/status/line-diff.ts';
+import { applyPatch, parsePatch } from '../../status/line-diff.ts';
 import { BINARY_FOLDER } from '../../storage/lmdb/addon/status.ts';
 import { run } from '../tools.ts';
 

@@ -1,13 +1,13 @@
 /** Defines the gateway's flags, and derives its settings from them, including SRV discovery. */
 import { Resolver } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
-import { findEndpoints } from '../../admin/ctl/discover.ts';
-import { normalizeEndpoints, withHost } from '../../admin/ctl/endpoint-list.ts';
-import type { Flag } from '../../admin/ctl/flag.ts';
-import type { FlagValues } from '../../admin/ctl/flag-values.ts';
+import type { Flag } from '../../base/arguments/flag.ts';
+import type { FlagValues } from '../../base/arguments/flag-values.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { timerBound } from '../../base/timer-bound.ts';
+import { normalizeEndpoints, withHost } from '../../clients/flags/endpoint-list.ts';
+import { findEndpoints } from '../../clients/flags/srv-endpoints.ts';
 import { dialTls } from '../../net/trust/dial.ts';
 import { systemCas } from '../../net/trust/system-cas.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';

@@ -5,8 +5,8 @@
 
 import { SLOW_RTT_MILLISECONDS } from '../../base/limits.ts';
 import { showAge, showMs } from '../../base/text/quantities.ts';
-import { listOf, titleIn, titleOf } from '../../clients/status/member-title.ts';
 import type { Alert, ElectionState, LinkState, MemberRow, MemberState, SlowCause } from '../../protocol/interfaces/dashboard-state.ts';
+import { listOf, titleIn, titleOf } from '../../status/member-title.ts';
 import type { Scrapes } from './alert-metrics.ts';
 import { inOrder } from './alert-order.ts';
 import { backupAlerts } from './backup-alerts.ts';

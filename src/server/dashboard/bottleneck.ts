@@ -5,8 +5,9 @@
  * The prediction assumes that each role's CPU time grows in proportion to the throughput, and that any thread could get as much CPU time as the
  * saturated one gets.
  */
-import { roleOf } from '../../clients/status/thread-load.ts';
+
 import type { Bottleneck, ThreadState } from '../../protocol/interfaces/dashboard-state.ts';
+import { roleOf } from '../../status/thread-load.ts';
 
 /** How the member runs now. */
 export interface ThreadSettings {

@@ -1,8 +1,8 @@
 /** Alerts about a member's TLS files, from its latest metrics. */
 import { MILLISECONDS_PER_DAY, MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { type Samples, samplesOf } from '../../base/text/metric-lines.ts';
-import { titleOf } from '../../clients/status/member-title.ts';
 import type { Alert, MemberRow } from '../../protocol/interfaces/dashboard-state.ts';
+import { titleOf } from '../../status/member-title.ts';
 
 const EXPIRY_DAYS = 30;
 /** The first attempts can happen before the other members are running. */

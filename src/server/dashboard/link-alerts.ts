@@ -1,8 +1,9 @@
 /** Alerts about the path between two members. Most cover all affected links, because those usually have one cause. */
-import { listOf, titleOf } from '../../clients/status/member-title.ts';
+
 import type { Alert, LinkState, MemberRow } from '../../protocol/interfaces/dashboard-state.ts';
 import { UPGRADE_REFUSED, UPGRADE_REMEDY } from '../../protocol/upgrade-refusal.ts';
 import { updateCommandFor } from '../../state/members/moved.ts';
+import { listOf, titleOf } from '../../status/member-title.ts';
 
 /** Formats the names of members as a list. */
 type NamesOf = (ids: readonly string[]) => string;

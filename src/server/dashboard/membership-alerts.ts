@@ -1,8 +1,9 @@
 /** Alerts about members that run, but add less fault tolerance than expected: too few, of different versions, cloned or lagging. */
-import { describeGroups, groupsOf } from '../../clients/status/groups.ts';
-import { titleOf } from '../../clients/status/member-title.ts';
-import { placementOf } from '../../clients/status/placement.ts';
+
 import type { Alert, MemberRow } from '../../protocol/interfaces/dashboard-state.ts';
+import { describeGroups, groupsOf } from '../../status/groups.ts';
+import { titleOf } from '../../status/member-title.ts';
+import { placementOf } from '../../status/placement.ts';
 
 const ENTRIES_BEHIND_MAX = 10_000;
 

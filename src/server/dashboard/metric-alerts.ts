@@ -7,8 +7,8 @@
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { increases, quantileMs, type Scrape, totalOf } from '../../base/text/metric-lines.ts';
 import { showBytes, showMs } from '../../base/text/quantities.ts';
-import { titleOf } from '../../clients/status/member-title.ts';
 import type { Alert, MemberRow } from '../../protocol/interfaces/dashboard-state.ts';
+import { titleOf } from '../../status/member-title.ts';
 import type { Scrapes } from './alert-metrics.ts';
 
 interface Span {

@@ -1,8 +1,8 @@
 /** Alerts about free space: on each member's disk, within the quota, and the NOSPACE alarm, which either can cause. */
 import { MEBIBYTE } from '../../base/bytes.ts';
 import { RECOVERED_AT_BYTES } from '../../base/disk-thresholds.ts';
-import { listOf, titleIn, titleOf } from '../../clients/status/member-title.ts';
 import type { Alert, MemberRow, MemberState } from '../../protocol/interfaces/dashboard-state.ts';
+import { listOf, titleIn, titleOf } from '../../status/member-title.ts';
 
 const NEARLY_FULL_SHARE = 0.95;
 /** The alarm stays until the store uses less than this share of its quota (actors/store/quota-monitor.ts). */

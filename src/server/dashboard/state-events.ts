@@ -1,6 +1,6 @@
 /**
  * Encodes each cluster state as a server-sent event, once for all dashboards with the same permissions. A dashboard that received the previous state
- * gets a delta of the large fields, and other dashboards get the full state. src/clients/status/stream-state.ts applies the deltas.
+ * gets a delta of the large fields, and other dashboards get the full state. src/status/stream-state.ts applies the deltas.
  */
 import type { ClusterEvent, ClusterState, MemberState, ReportedState } from '../../protocol/interfaces/dashboard-state.ts';
 

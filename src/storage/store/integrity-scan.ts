@@ -1,6 +1,6 @@
 /**
  * Verifies a store that is too large to check at startup, while the member writes to it (mvcc/background-check.ts). The scan runs in a separate
- * process (cli/check-data.ts). It reads in throttled slices (batches), each in its own read transaction, so that LMDB can keep reusing pages. If no
+ * process (daemon/check-data.ts). It reads in throttled slices (batches), each in its own read transaction, so that LMDB can keep reusing pages. If no
  * LMDB commit happened while a tree was read, the number of records found must match the stored count.
  */
 

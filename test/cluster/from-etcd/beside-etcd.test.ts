@@ -9,7 +9,7 @@ import { readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { EXIT_CODES } from '../../../src/base/exit-codes.ts';
-import { runImport } from '../../../src/cli/import.ts';
+import { runImport } from '../../../src/daemon/restore/import.ts';
 import { readV2Default, readV2Forwarding } from '../../../src/storage/data-dir/v2-default.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { initialClusterOf, mustEtcdctl } from '../../support/clients/etcdctl.ts';

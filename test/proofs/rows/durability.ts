@@ -47,7 +47,7 @@ export const DURABILITY: ProveGroup = {
 		'byte-flips': {
 			shows:
 				'one byte at a time is flipped in the files of a cleanly stopped member: the member refuses to start or the flip is harmless, and no wrong value is returned',
-			files: ['test/crash/byte-flips.test.ts', 'test/unit/storage/lmdb/walk.test.ts', 'test/unit/cli/data-check.test.ts'],
+			files: ['test/crash/byte-flips.test.ts', 'test/unit/storage/lmdb/walk.test.ts', 'test/unit/daemon/data-check.test.ts'],
 			environment: { FLIPS: '200', SEED: '7' },
 			release: { minutes: 0.8, environment: { FLIPS: '20' } },
 		},

@@ -45,7 +45,7 @@ export const RECOVERY: ProveGroup = {
 		recover: {
 			shows:
 				'20 random quorum losses in clusters of 3, 4 and 5 members, some of them stopped, killed or paused beforehand: data that quorate recover reports as complete is complete, and the new cluster works',
-			files: ['test/cluster/restores/recover.test.ts', 'test/unit/admin/recovery/recovery.test.ts'],
+			files: ['test/cluster/restores/recover.test.ts', 'test/unit/daemon/recovery/recovery.test.ts'],
 			environment: { CASES: '20' },
 			inBothPlacements: true,
 			release: { minutes: 0.7, placement: 'own', environment: { CASES: '3' } },

@@ -50,7 +50,7 @@ const STRANDED: readonly (readonly [string, string, ...string[]])[] = [
 	['cli/pki.ts', MAIN, 'pki'],
 	['cli/etcdutl/main.ts', MAIN, 'etcdutl', 'version'],
 	['cli/proxy.ts', MAIN, 'grpc-proxy', 'start'],
-	['cli/early-threads.ts', MAIN, '--name=member'],
+	['daemon/early-threads.ts', MAIN, '--name=member'],
 ];
 for (const [file, script, ...argv] of STRANDED) {
 	test(`cli: quorate ${argv.join(' ')} does not exit with 0 if it runs out of work before it has finished`, (t) => {

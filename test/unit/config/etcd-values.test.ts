@@ -4,12 +4,12 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { hasData } from '../../../src/admin/preflight/has-data.ts';
-import { checkOwnPeerUrls } from '../../../src/admin/preflight/own-peer-urls.ts';
 import type { Config } from '../../../src/config/config.ts';
 import { effectiveFields } from '../../../src/config/effective.ts';
 import { type Configured, type Loaded, loadConfig } from '../../../src/config/load.ts';
 import { environmentName, isOwnOption, OPTION_NAMES, type OptionName, optionSpec } from '../../../src/config/options/table.ts';
+import { hasData } from '../../../src/daemon/preflight/has-data.ts';
+import { checkOwnPeerUrls } from '../../../src/daemon/preflight/own-peer-urls.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 
 function load(argv: readonly string[], environment: Readonly<Record<string, string>> = {}, text = ''): Loaded {

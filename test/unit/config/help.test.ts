@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PKI_HELP } from '../../../src/cli/arguments/pki.ts';
 import { COMMANDS } from '../../../src/cli/commands.ts';
-import { SHORT_NAMES } from '../../../src/cli/program-name.ts';
 import { helpText } from '../../../src/config/help.ts';
 import { foreignOptionNames } from '../../../src/config/options/foreign.ts';
 import { environmentName, GROUPS, isOptionName, OPTION_NAMES, optionSpec } from '../../../src/config/options/table.ts';
+import { SHORT_NAMES } from '../../../src/daemon/program-name.ts';
 
 test('config: help: every option and variable is listed, within 100 columns', () => {
 	const text = helpText();

@@ -1,7 +1,7 @@
 /** The command lines of the gRPC proxy and the gateway: etcd's flags, including the unsupported ones. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FlagValues } from '../../../src/admin/ctl/flag-values.ts';
+import type { FlagValues } from '../../../src/base/arguments/flag-values.ts';
 import { SILENT } from '../../../src/protocol/interfaces/logger.ts';
 import { readArguments } from '../../../src/proxy/arguments.ts';
 import { HIDDEN_FLAGS, PROXY_FLAGS, REFUSED_FLAGS } from '../../../src/proxy/flags.ts';

@@ -1,5 +1,5 @@
 /** The flags that locate a backup target (the directory or S3 bucket that stores the backups). They have the same names as the server's flags. */
-import type { Flag } from '../flag.ts';
+import type { Flag } from '../../../base/arguments/flag.ts';
 
 export const TARGET_FLAGS: readonly Flag[] = [
 	{ name: 'backup-key-file', type: 'string', help: 'age key file for decrypting the backups' },

@@ -1,9 +1,9 @@
 /** `quorate bench`: measures the latency at each member of a running cluster, prints the result, and writes it as JSON and as a page with charts. */
 import { writeFileSync } from 'node:fs';
 import { showBytes } from '../../../base/text/quantities.ts';
-import { titleIn } from '../../../clients/status/member-title.ts';
+import { untilSignal } from '../../../clients/signals.ts';
+import { titleIn } from '../../../status/member-title.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
-import { untilSignal } from '../concurrency/signals.ts';
 import { escapeControls } from '../display-bytes.ts';
 import { chartPage } from './chart.ts';
 import { breakdownOf, describeBreakdown, productOf, suggestTuning } from './diagnosis.ts';

@@ -3,8 +3,8 @@
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { meanOf, type Samples, samplesOf } from '../../../base/text/metric-lines.ts';
 import { showMs } from '../../../base/text/quantities.ts';
-import { hasDefaultTimeouts } from '../../doctor/member/compared-options.ts';
-import { FACTS_PATH, readFacts } from '../../doctor/member/facts.ts';
+import { hasDefaultTimeouts } from '../../../services/member-facts/compared-options.ts';
+import { FACTS_PATH, readFacts } from '../../../services/member-facts/facts.ts';
 import { hasFallenBehind } from './load.ts';
 import { type Member, type MemberState, pageAt } from './members.ts';
 import { type Breakdown, type Result, rowOf, type Step } from './result.ts';

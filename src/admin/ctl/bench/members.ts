@@ -3,8 +3,8 @@
 import { readSamples, type Samples, samplesOf, totalOf } from '../../../base/text/metric-lines.ts';
 import { wait } from '../../../clients/library/backoff.ts';
 import { GRPC, RpcError } from '../../../clients/library/rpc-error.ts';
-import { titleOf } from '../../../clients/status/member-title.ts';
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
+import { titleOf } from '../../../status/member-title.ts';
 import { EXIT, Failure } from '../command.ts';
 import { memberPage } from '../extras/member-routes.ts';
 import { memberText } from '../ids.ts';

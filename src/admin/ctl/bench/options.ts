@@ -2,11 +2,11 @@
 import { randomBytes } from 'node:crypto';
 import { accessSync, constants, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import type { FlagValues } from '../../../base/arguments/flag-values.ts';
 import { MILLISECONDS_PER_HOUR, MILLISECONDS_PER_SECOND, showGoDuration } from '../../../base/duration.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import { type Context, EXIT, Failure, noArguments } from '../command.ts';
 import { numberBetween, wantsJson } from '../extras/arguments.ts';
-import type { FlagValues } from '../flag-values.ts';
 import { PAGE_TITLE, parseResult, type Result } from './result.ts';
 
 export interface Options {

@@ -1,6 +1,6 @@
 /** Formats a result as tables and sentences, for the terminal and for the page. */
 import { showMs } from '../../../base/text/quantities.ts';
-import { titleIn } from '../../../clients/status/member-title.ts';
+import { titleIn } from '../../../status/member-title.ts';
 import { escapeControls } from '../display-bytes.ts';
 import { tableOf } from '../extras/columns.ts';
 import { LATE_MILLISECONDS } from './load.ts';

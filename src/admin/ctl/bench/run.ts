@@ -3,7 +3,7 @@ import { MILLISECONDS_PER_SECOND, showGoDuration } from '../../../base/duration.
 import { CODES } from '../../../base/error-codes.ts';
 import { anySignal } from '../../../clients/library/any-signal.ts';
 import { RpcError } from '../../../clients/library/rpc-error.ts';
-import { listOf } from '../../../clients/status/member-title.ts';
+import { listOf } from '../../../status/member-title.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { ProgressBar } from '../progress-bar.ts';
 import { textOfError } from '../session.ts';

@@ -1,6 +1,7 @@
 /** The `elect` command: campaigns in an election, or observes the election's leader. */
 
 import { untilChanged } from '../../../clients/library/feed.ts';
+import { untilSignal } from '../../../clients/signals.ts';
 import { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
@@ -10,7 +11,6 @@ import { KV } from '../methods.ts';
 import { SessionTransport } from '../session-transport.ts';
 import { hold } from './lock.ts';
 import { acquire } from './ownership.ts';
-import { untilSignal } from './signals.ts';
 
 const { SortOrder, SortTarget } = pb.RangeRequest;
 const TTL_SECONDS = 60;

@@ -1,13 +1,13 @@
 /** The `lock` command: holds a distributed lock until a signal arrives or a child command exits. */
 import type { ChildProcess } from 'node:child_process';
 import { constants } from 'node:os';
+import { aborted, untilSignal } from '../../../clients/signals.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { showRange } from '../kv/get.ts';
 import { KV } from '../methods.ts';
 import { rawText } from '../raw-text.ts';
 import { acquire, describeLoss, type Ownership } from './ownership.ts';
 import { ProcessTree } from './process-tree.ts';
-import { aborted, untilSignal } from './signals.ts';
 
 /** The TTL used if --ttl is 0 or less, as in etcdctl. */
 const SESSION_TTL_SECONDS = 60;

@@ -1,6 +1,7 @@
 /** Flag and argument parsing shared by the commands that etcdctl lacks. */
+
+import type { FlagValues } from '../../../base/arguments/flag-values.ts';
 import { type Context, EXIT, Failure, type Flag } from '../command.ts';
-import type { FlagValues } from '../flag-values.ts';
 import { formatOf } from '../global-flags.ts';
 
 export const JSON_FLAG: Flag = { name: 'json', type: 'bool', help: 'print JSON (same as --write-out=json)' };

@@ -1,6 +1,7 @@
 /** Computes shell completions for `quorate` from the command table. Key completion queries the cluster; see key-candidates.ts. */
+
+import { flagsOf, parse } from '../../../base/arguments/parse-command.ts';
 import type { Command, Flag } from '../command.ts';
-import { flagsOf, parse } from '../parse.ts';
 
 export interface Candidate {
 	/** The complete word, including the part already typed. */

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { beforeExit } from '../../../clients/signals.ts';
 import { EXIT, Failure } from '../command.ts';
-import { beforeExit } from '../concurrency/signals.ts';
 
 const SIGNALS = ['SIGTERM', 'SIGHUP'] as const;
 const EDITOR = 'vi';

@@ -1,10 +1,10 @@
 /** Completes keys in the shell one path segment (folder) at a time, like file names. Gives up after a short timeout. */
 
+import { parse } from '../../../base/arguments/parse-command.ts';
 import { decodeUtf8 } from '../../../base/text-encoding.ts';
 import type { Command } from '../command.ts';
 import { channelOptions, readEnvironment } from '../global-flags.ts';
 import { isPastEnd, OPEN_END, prefixRange } from '../kv/range.ts';
-import { parse } from '../parse.ts';
 import { Session } from '../session.ts';
 import { readKeys } from './keyspace.ts';
 

@@ -1,7 +1,7 @@
 /** The part of `quorate check latency` that describes a running cluster: the RTT matrix, the predicted write latencies and the recommended leader. */
 import { reasonOf } from '../../../base/reason.ts';
 import { showRoughly } from '../../../base/text/quantities.ts';
-import { type Advice, adviceOf } from '../../../clients/status/advice.ts';
+import { type Advice, adviceOf } from '../../../status/advice.ts';
 import {
 	columnNames,
 	inputsOf,
@@ -12,7 +12,7 @@ import {
 	RTT_NOTE,
 	showRtt,
 	statusOf,
-} from '../../../clients/status/placement.ts';
+} from '../../../status/placement.ts';
 import { bar } from '../bars.ts';
 import { escapeControls } from '../display-bytes.ts';
 import type { Session } from '../session.ts';

@@ -1,6 +1,6 @@
 /** A full-screen display with keyboard input, on the terminal's alternate screen. The terminal is restored on exit or on a signal. */
 
-import { beforeExit } from '../concurrency/signals.ts';
+import { beforeExit } from '../../../clients/signals.ts';
 import type { TerminalStream } from '../terminal.ts';
 
 const ENTER = '\x1b[?1049h\x1b[?25l';

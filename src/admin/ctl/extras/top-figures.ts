@@ -1,14 +1,14 @@
 /** Computes the statistics for `top` from the dashboard's event stream. `top --json` prints these types, so do not rename their fields. */
 
+import { EXIT, Failure } from '../../../base/arguments/failure.ts';
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { increases, type MetricSample, quantileMs, type Scrape, totalOf } from '../../../base/text/metric-lines.ts';
-import { ackLatencies } from '../../../clients/status/acknowledgements.ts';
-import { entriesBehind } from '../../../clients/status/follower-stats.ts';
-import { titleIn, titleOf } from '../../../clients/status/member-title.ts';
-import { leaderOf, type StreamState } from '../../../clients/status/stream-state.ts';
-import { busiestThread } from '../../../clients/status/thread-load.ts';
 import type { ClusterState, MemberRow, SlowCall } from '../../../protocol/interfaces/dashboard-state.ts';
-import { EXIT, Failure } from '../failure.ts';
+import { ackLatencies } from '../../../status/acknowledgements.ts';
+import { entriesBehind } from '../../../status/follower-stats.ts';
+import { titleIn, titleOf } from '../../../status/member-title.ts';
+import { leaderOf, type StreamState } from '../../../status/stream-state.ts';
+import { busiestThread } from '../../../status/thread-load.ts';
 
 export interface TopMember {
 	readonly name: string;

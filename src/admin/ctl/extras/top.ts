@@ -2,8 +2,8 @@
 
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../clients/status/stream-state.ts';
-import { isLoadUndecided } from '../../../clients/status/thread-load.ts';
+import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../status/stream-state.ts';
+import { isLoadUndecided } from '../../../status/thread-load.ts';
 import { type Context, EXIT, Failure, noArguments } from '../command.ts';
 import { textOfError } from '../session.ts';
 import { Terminal } from '../terminal.ts';

@@ -2,7 +2,7 @@
 
 import { isObject, parseObject } from '../../../base/json.ts';
 import { decodeUtf8 } from '../../../base/text-encoding.ts';
-import { diffLines } from '../../../clients/status/line-diff.ts';
+import { diffLines } from '../../../status/line-diff.ts';
 import { escapeControls, showBytes } from '../display-bytes.ts';
 
 export interface ChangeLine {

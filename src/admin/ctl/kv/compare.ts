@@ -1,8 +1,9 @@
 /** Parses a condition of `txn`, such as mod("key") > "0". */
+
+import { INT_MAX, parseInteger } from '../../../base/arguments/flag-values.ts';
 import { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint } from '../../../protocol/etcdpb/long-id.ts';
 import { EXIT, Failure } from '../command.ts';
-import { INT_MAX, parseInteger } from '../flag-values.ts';
 import { parseId } from '../ids.ts';
 import { unquoted } from '../quoted.ts';
 import { rawBytes } from '../raw-text.ts';

@@ -1,9 +1,9 @@
 /** The commands that remove data: `del` for a key or a range of keys, and `compaction` for their history. */
 import { setTimeout as pause } from 'node:timers/promises';
+import { type FlagValues, INT_MAX, parseInteger } from '../../../base/arguments/flag-values.ts';
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint } from '../../../protocol/etcdpb/long-id.ts';
 import { type Context, EXIT, Failure, onlyArgument } from '../command.ts';
-import { type FlagValues, INT_MAX, parseInteger } from '../flag-values.ts';
 import { KV } from '../methods.ts';
 import { quoted } from '../quoted.ts';
 import { rawBytes } from '../raw-text.ts';

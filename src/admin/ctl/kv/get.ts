@@ -1,8 +1,9 @@
 /** The `get` command: reads a key or a range of keys. */
+
+import type { FlagValues } from '../../../base/arguments/flag-values.ts';
 import { type mvccpb, etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint } from '../../../protocol/etcdpb/long-id.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
-import type { FlagValues } from '../flag-values.ts';
 import { formatOf, isSerializable } from '../global-flags.ts';
 import { KV } from '../methods.ts';
 import type { RpcResponse, Session } from '../session.ts';

@@ -1,12 +1,12 @@
 /** The `lease` commands: grant, revoke, timetolive, list and keep-alive. */
 import type Long from 'long';
+import { INT_MAX, parseInteger } from '../../../base/arguments/flag-values.ts';
 import { now, remainingMs, renewals } from '../../../clients/library/keep-alive.ts';
 import { GRPC, isTemporary, RpcError } from '../../../clients/library/rpc-error.ts';
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint, longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import { type Context, EXIT, Failure, onlyArgument } from '../command.ts';
 import type { Fields } from '../fields.ts';
-import { INT_MAX, parseInteger } from '../flag-values.ts';
 import { formatOf } from '../global-flags.ts';
 import { leaseText, parseId } from '../ids.ts';
 import { type Member, membersOf, objectOf } from '../json.ts';

@@ -1,7 +1,8 @@
 /** The `put` command: sets the value of a key. */
+
+import type { FlagValues } from '../../../base/arguments/flag-values.ts';
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { type Context, EXIT, Failure } from '../command.ts';
-import type { FlagValues } from '../flag-values.ts';
 import { parseId } from '../ids.ts';
 import { KV } from '../methods.ts';
 import { rawBytes } from '../raw-text.ts';

@@ -1,7 +1,8 @@
 /** Builds key ranges as etcd represents them: a start key and an exclusive range_end. */
+
+import { EXIT, Failure } from '../../../base/arguments/failure.ts';
+import type { FlagValues } from '../../../base/arguments/flag-values.ts';
 import { endOfPrefix } from '../../../clients/library/keys.ts';
-import { EXIT, Failure } from '../failure.ts';
-import type { FlagValues } from '../flag-values.ts';
 import { rawBytes } from '../raw-text.ts';
 
 const ZERO = Buffer.from([0]);

@@ -1,9 +1,10 @@
 /** The `txn` command: reads three parts from standard input (conditions, success requests, failure requests). An empty line ends each part. */
+
+import { parse } from '../../../base/arguments/parse-command.ts';
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { type Command, type Context, EXIT, Failure, type Flag, noArguments } from '../command.ts';
 import { objectOf, toJson } from '../json.ts';
 import { KV } from '../methods.ts';
-import { parse } from '../parse.ts';
 import { unquoted } from '../quoted.ts';
 import type { RpcResponse } from '../session.ts';
 import { show } from '../show.ts';

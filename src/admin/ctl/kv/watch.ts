@@ -1,12 +1,12 @@
 /** The `watch` command: prints changes as they happen, and optionally runs a command for each. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { type Parsed, parse } from '../../../base/arguments/parse-command.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import type { mvccpb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint } from '../../../protocol/etcdpb/long-id.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { objectOf, toJson } from '../json.ts';
-import { type Parsed, parse } from '../parse.ts';
 import { quoted } from '../quoted.ts';
 import { rawBytes } from '../raw-text.ts';
 import { isDeletion, ResumableWatch, type WatchRequest, type WatchResponse } from '../resumable-watch.ts';

@@ -1,5 +1,5 @@
 /** The flags of `snapshot restore`. Those that are not ignored are passed on to `quorate import`. */
-import { type Flag, ignoredFlag } from '../flag.ts';
+import { type Flag, ignoredFlag } from '../../../base/arguments/flag.ts';
 
 export const LOCK_TIMEOUT = ignoredFlag('timeout', 'duration', 'the file is read without waiting for a lock');
 

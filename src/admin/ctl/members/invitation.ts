@@ -12,13 +12,13 @@ import { MILLISECONDS_PER_SECOND, showGoDuration } from '../../../base/duration.
 import { INVITATIONS, type Invitation } from '../../../base/invitations.ts';
 import { areSameUrls } from '../../../base/ip-address.ts';
 import { reasonOf } from '../../../base/reason.ts';
+import { type JoinBundle, MEMBER_NAME, makeToken, proofOf, seal, withAuthorityMac, writeToken } from '../../../daemon/join-token.ts';
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import type { AuthorityFacts } from '../../doctor/member/authority.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { memberText } from '../ids.ts';
 import { KV, LEASE } from '../methods.ts';
-import { type JoinBundle, MEMBER_NAME, makeToken, proofOf, seal, withAuthorityMac, writeToken } from './join-token.ts';
 import type { Newcomer } from './missing-settings.ts';
 
 export type Member = pb.Member.$Properties;

@@ -7,9 +7,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCommonUrl } from '../../../base/ip-address.ts';
 import { RpcError } from '../../../clients/library/rpc-error.ts';
-import { shellWord } from '../../../clients/status/shell-word.ts';
+import { untilSignal } from '../../../clients/signals.ts';
+import { shellWord } from '../../../status/shell-word.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
-import { untilSignal } from '../concurrency/signals.ts';
 import { memberText } from '../ids.ts';
 import { CLUSTER, MAINTENANCE } from '../methods.ts';
 import { ProgressBar } from '../progress-bar.ts';

@@ -1,7 +1,8 @@
 /** The command table for the migration from a running etcd cluster. See docs/how-to/live-migration.md. */
+
+import type { Flag } from '../../../base/arguments/flag.ts';
 import type { Command } from '../command.ts';
 import { JSON_FLAG } from '../extras/arguments.ts';
-import type { Flag } from '../flag.ts';
 
 const IGNORE_CLIENTS = {
 	name: 'ignore-etcd-clients',

@@ -1,7 +1,9 @@
 /** Reads the flags that name an etcd cluster and its credentials. */
-import { EXIT, Failure } from '../failure.ts';
-import type { FlagValues } from '../flag-values.ts';
-import { readFlagFile, userOf } from '../global-flags.ts';
+
+import { EXIT, Failure } from '../../../base/arguments/failure.ts';
+import type { FlagValues } from '../../../base/arguments/flag-values.ts';
+import { readFlagFile } from '../../../clients/flags/tls-options.ts';
+import { userOf } from '../global-flags.ts';
 import type { Input } from '../input.ts';
 import { promptPassword } from '../password.ts';
 

@@ -1,6 +1,7 @@
 /** The `mirror` command: parses the flags, runs the mirror and reports its progress. */
+
+import { untilSignal } from '../../../clients/signals.ts';
 import { type Context, EXIT, Failure, onlyArgument } from '../command.ts';
-import { untilSignal } from '../concurrency/signals.ts';
 import { destinationOf, prefixesOf } from './destination.ts';
 import { TRANSACTION_BYTES } from './groups.ts';
 import { serveMetrics } from './metrics-page.ts';

@@ -1,9 +1,11 @@
 /** A mirror's destination cluster: the connection to it, and the mapping of key prefixes. */
+
+import { EXIT, Failure } from '../../../base/arguments/failure.ts';
+import type { FlagValues } from '../../../base/arguments/flag-values.ts';
+import { normalizeEndpoints } from '../../../clients/flags/endpoint-list.ts';
+import { tlsOptions } from '../../../clients/flags/tls-options.ts';
 import type { Context } from '../command.ts';
-import { normalizeEndpoints } from '../endpoint-list.ts';
-import { EXIT, Failure } from '../failure.ts';
-import type { FlagValues } from '../flag-values.ts';
-import { dialMilliseconds, tlsOptions, userOf } from '../global-flags.ts';
+import { dialMilliseconds, userOf } from '../global-flags.ts';
 import { promptPassword } from '../password.ts';
 import { rawBytes } from '../raw-text.ts';
 import type { Session } from '../session.ts';

@@ -1,5 +1,5 @@
 /** The flags that `mirror` and `make-mirror` share. */
-import type { Flag } from '../flag.ts';
+import type { Flag } from '../../../base/arguments/flag.ts';
 
 export const DESTINATION_FLAGS: readonly Flag[] = [
 	{ name: 'dest-cacert', type: 'string', help: "CA certificate file for verifying the destination's servers" },

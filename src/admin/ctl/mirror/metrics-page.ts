@@ -1,9 +1,9 @@
 /** Serves a mirror's Prometheus metrics (/metrics) and /health on a separate address. */
 import { createServer, type Server } from 'node:http';
+import { EXIT, Failure } from '../../../base/arguments/failure.ts';
 import { counter, gauge } from '../../../base/metric.ts';
 import { formatMetricsPage } from '../../../base/metric-page.ts';
 import { enableKeepAlive } from '../../../net/tcp-options.ts';
-import { EXIT, Failure } from '../failure.ts';
 import type { MirrorFigures } from './mirror.ts';
 
 export async function serveMetrics(address: string, figures: () => MirrorFigures): Promise<Server> {

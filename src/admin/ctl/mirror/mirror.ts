@@ -3,12 +3,12 @@
  * resumes from that position after a restart. If it cannot resume, it runs a full comparison, which rewrites every key that differs.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { EXIT, Failure } from '../../../base/arguments/failure.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import { GRPC, isStaleLogin, RpcError } from '../../../clients/library/rpc-error.ts';
 import { type mvccpb, etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import { isCompacted } from '../extras/keyspace.ts';
-import { EXIT, Failure } from '../failure.ts';
 import { KV, WATCH } from '../methods.ts';
 import type { Stream } from '../session.ts';
 import { type Clusters, type Difference, differenceOf, differences, isPositionKey, rangeOf } from './comparison.ts';

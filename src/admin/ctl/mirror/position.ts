@@ -4,12 +4,12 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type Long from 'long';
+import { EXIT, Failure } from '../../../base/arguments/failure.ts';
 import { backoffMs } from '../../../base/duration.ts';
 import { parseObject } from '../../../base/json.ts';
 import { GRPC, RpcError } from '../../../clients/library/rpc-error.ts';
 import { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
-import { EXIT, Failure } from '../failure.ts';
 import { KV } from '../methods.ts';
 import { rawText } from '../raw-text.ts';
 import type { Session } from '../session.ts';

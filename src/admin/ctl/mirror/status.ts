@@ -1,5 +1,5 @@
 /** `mirror --status`: reports the destination's lag by comparing its keys with the source's. The mirror itself need not be running. */
-import { EXIT, Failure } from '../failure.ts';
+import { EXIT, Failure } from '../../../base/arguments/failure.ts';
 import type { Clusters } from './comparison.ts';
 import { type Position, PositionStore } from './position.ts';
 import { readHead, verify } from './verification.ts';

@@ -1,10 +1,10 @@
 /** The load generator for the `check` commands. Many clients put random keys over separate connections and record the latencies. */
 
 import { randomBytes } from 'node:crypto';
+import { EXIT, Failure } from '../../../base/arguments/failure.ts';
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import type { Context } from '../command.ts';
-import { EXIT, Failure } from '../failure.ts';
 import { prefixRange } from '../kv/range.ts';
 import { KV, MAINTENANCE } from '../methods.ts';
 import { rawBytes } from '../raw-text.ts';

@@ -4,10 +4,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import { readMetric } from '../../../base/text/metric-lines.ts';
+import { untilSignal } from '../../../clients/signals.ts';
 import { readPage, sendRequest } from '../../../net/http1/client.ts';
 import { countFormatter } from '../bars.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
-import { untilSignal } from '../concurrency/signals.ts';
 import { ProgressBar } from '../progress-bar.ts';
 import { cleanUp, type Measured, mustBeEmpty, putMany } from './check-load.ts';
 

@@ -1,9 +1,10 @@
 /** The `help`, `options` and `version` commands. They get the command tree from the context, to avoid a circular import. */
+
+import { flagLines, helpOf } from '../../../base/arguments/help.ts';
+import { parse } from '../../../base/arguments/parse-command.ts';
 import { ETCD_API_VERSION, QUORATE_VERSION } from '../../../base/version.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { GLOBAL_FLAGS } from '../global-flags.ts';
-import { flagLines, helpOf } from '../help.ts';
-import { parse } from '../parse.ts';
 
 export async function help({ args, out, root }: Context): Promise<void> {
 	const parsed = parse(root, [...args, '--help']);

@@ -1,11 +1,11 @@
 /** Runs `doctor` against a running cluster: collects the cluster state and each member's facts (member/facts.ts), and compares store hashes. */
 import { reasonOf } from '../../../base/reason.ts';
-import { titleOf } from '../../../clients/status/member-title.ts';
-import type { StreamState } from '../../../clients/status/stream-state.ts';
 import type { ClusterEvent, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { hasFailedCalls } from '../../../server/dashboard/metric-alerts.ts';
+import { FACTS_PATH, readFacts } from '../../../services/member-facts/facts.ts';
+import { titleOf } from '../../../status/member-title.ts';
+import type { StreamState } from '../../../status/stream-state.ts';
 import { type Checked, checked, combined, type Diagnosis, type Finding, notChecked, PASSED } from '../finding.ts';
-import { FACTS_PATH, readFacts } from '../member/facts.ts';
 import { judgeMember, uncheckedMachine } from '../member/rules.ts';
 import { mergeFindings } from './merge-findings.ts';
 import { judgeAlerts, MEMBER_DOWN } from './reachability.ts';

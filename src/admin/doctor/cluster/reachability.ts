@@ -3,9 +3,9 @@
  * kinds as down, because the alerts are based only on peer connections.
  */
 
-import { titleOf } from '../../../clients/status/member-title.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { connectionRemedy, refusalAt } from '../../../server/dashboard/link-alerts.ts';
+import { titleOf } from '../../../status/member-title.ts';
 import { type Finding, listOf } from '../finding.ts';
 import { alertToFinding } from './rules.ts';
 

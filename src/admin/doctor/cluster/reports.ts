@@ -1,7 +1,8 @@
 /** Reads the dashboard's event stream until the members have reported. The first events lack the report of a busy or distant member. */
-import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../clients/status/stream-state.ts';
-import { isLoadUndecided } from '../../../clients/status/thread-load.ts';
+
 import type { ClusterEvent, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
+import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../status/stream-state.ts';
+import { isLoadUndecided } from '../../../status/thread-load.ts';
 
 export interface Reports {
 	readonly state: ClusterState;

@@ -3,13 +3,13 @@
 import { ELECTION_MARGIN, FSYNCS_PER_ELECTION } from '../../../base/election-factors.ts';
 import { quantileMs, type Scrape, totalOf } from '../../../base/text/metric-lines.ts';
 import { showMs } from '../../../base/text/quantities.ts';
-import { describeGroups, groupsOf } from '../../../clients/status/groups.ts';
-import { titleOf } from '../../../clients/status/member-title.ts';
 import { RAFT_OPTIONS } from '../../../config/options/raft.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
+import { effectOfMismatch, hasDefaultTimeouts } from '../../../services/member-facts/compared-options.ts';
+import type { MemberFacts } from '../../../services/member-facts/facts.ts';
+import { describeGroups, groupsOf } from '../../../status/groups.ts';
+import { titleOf } from '../../../status/member-title.ts';
 import { type Checked, checked, combined, type Finding, listOf, notChecked, PASSED, type Unchecked } from '../finding.ts';
-import { effectOfMismatch, hasDefaultTimeouts } from '../member/compared-options.ts';
-import type { MemberFacts } from '../member/facts.ts';
 
 /** A member's facts (member/facts.ts), with the local times at which the request was sent and the response was received. */
 export interface FactsReport {

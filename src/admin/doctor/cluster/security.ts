@@ -1,8 +1,8 @@
 /** Compares the contents of the members' CA files, revocation lists and token keys. Ordinary options are compared in rules.ts. */
 
-import { describeGroups, groupsOf } from '../../../clients/status/groups.ts';
+import { type MemberFacts, type PortSecurity, UNREADABLE_KEY } from '../../../services/member-facts/facts.ts';
+import { describeGroups, groupsOf } from '../../../status/groups.ts';
 import { type Finding, listOf, type Unchecked } from '../finding.ts';
-import { type MemberFacts, type PortSecurity, UNREADABLE_KEY } from '../member/facts.ts';
 
 const PORTS = {
 	client: { ca: '--trusted-ca-file', crl: '--client-crl-file' },

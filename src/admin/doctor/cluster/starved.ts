@@ -3,11 +3,11 @@
  * which looks like a fault of the network. Their facts still arrive, because one thread collects those.
  */
 import { showMs } from '../../../base/text/quantities.ts';
-import { titleOf } from '../../../clients/status/member-title.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { STARVED_MILLISECONDS } from '../../../server/dashboard/slow-causes.ts';
+import type { MemberFacts } from '../../../services/member-facts/facts.ts';
+import { titleOf } from '../../../status/member-title.ts';
 import type { Finding } from '../finding.ts';
-import type { MemberFacts } from '../member/facts.ts';
 
 const CPU_SATURATED = 'cpuSaturated';
 const CONNECTION_FINDINGS: readonly string[] = ['peerUnreachable', 'oneWay'];

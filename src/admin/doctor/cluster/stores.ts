@@ -1,9 +1,9 @@
 /** Compares the members' stores by their hashes, and checks that all endpoints serve the same store. */
 import { reasonOf } from '../../../base/reason.ts';
 import { samplesOf } from '../../../base/text/metric-lines.ts';
-import { titleOf } from '../../../clients/status/member-title.ts';
-import { leaderOf } from '../../../clients/status/stream-state.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
+import { titleOf } from '../../../status/member-title.ts';
+import { leaderOf } from '../../../status/stream-state.ts';
 import { type Checked, type Finding, notChecked, PASSED } from '../finding.ts';
 import type { Reports } from './reports.ts';
 import type { FactsReport } from './rules.ts';

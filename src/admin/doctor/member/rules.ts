@@ -3,8 +3,8 @@
 import { MILLISECONDS_PER_DAY } from '../../../base/duration.ts';
 import { showBytes } from '../../../base/text/quantities.ts';
 import { describeExpiry } from '../../../server/dashboard/certificate-alerts.ts';
+import type { CertificateFacts, DiskFacts, MachineFacts, MemberFacts, SecurityFacts } from '../../../services/member-facts/facts.ts';
 import { type Checked, type Finding, listOf, notChecked, PASSED } from '../finding.ts';
-import type { CertificateFacts, DiskFacts, MachineFacts, MemberFacts, SecurityFacts } from './facts.ts';
 
 /** Keyed by statfs type. */
 const MEMORY_FILE_SYSTEMS: ReadonlyMap<number, string> = new Map([

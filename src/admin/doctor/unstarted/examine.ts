@@ -1,27 +1,27 @@
 /**
  * Diagnoses why a member does not start. Must run on the member's machine, with the member's arguments and environment. Performs the checks of
- * startup (cli/serve.ts), but changes nothing and continues after a failure.
+ * startup (daemon/serve.ts), but changes nothing and continues after a failure.
  */
 import { existsSync } from 'node:fs';
 import type { Config } from '../../../config/config.ts';
 import type { Environment } from '../../../config/read-environment.ts';
+import { openCertificates } from '../../../daemon/preflight/certificates.ts';
+import { checkOwnPeerUrls, SYSTEM_RESOLVER } from '../../../daemon/preflight/own-peer-urls.ts';
+import { claimsOf } from '../../../daemon/preflight/port-claims.ts';
+import { rejectNameOfOtherMember } from '../../../daemon/preflight/renaming.ts';
+import { refuseSeparateStore } from '../../../daemon/preflight/separate-stores.ts';
 import { claimPorts } from '../../../net/bind-url.ts';
 import type { TlsMaterial } from '../../../net/tls/tls-material.ts';
 import { SILENT } from '../../../protocol/interfaces/logger.ts';
+import { certificateFacts } from '../../../services/member-facts/certificates.ts';
+import { securityFacts } from '../../../services/member-facts/security.ts';
 import { hasEtcdData } from '../../../storage/data-dir/etcd-barrier.ts';
 import { identityWarnings, type MemberIdentity } from '../../../storage/data-dir/member-identity.ts';
 import { refuseMisplacedData } from '../../../storage/data-dir/restore-guard.ts';
-import { openCertificates } from '../../preflight/certificates.ts';
-import { checkOwnPeerUrls, SYSTEM_RESOLVER } from '../../preflight/own-peer-urls.ts';
-import { claimsOf } from '../../preflight/port-claims.ts';
-import { rejectNameOfOtherMember } from '../../preflight/renaming.ts';
-import { refuseSeparateStore } from '../../preflight/separate-stores.ts';
 import { uncheckedSecurity } from '../cluster/security.ts';
 import { type Checked, checked, combined, type Diagnosis, type Finding, listOf, notChecked, PASSED } from '../finding.ts';
 import { judgeInstallation } from '../member/addon.ts';
-import { certificateFacts } from '../member/certificates.ts';
 import { fsyncDisabledFinding, judgeTls } from '../member/rules.ts';
-import { securityFacts } from '../member/security.ts';
 import { examineDirectory } from './directory.ts';
 import { findingsOf } from './fatal-finding.ts';
 import { identityIn } from './files.ts';

@@ -5,10 +5,10 @@ import type { Config } from '../../../config/config.ts';
 import { readConfigFile } from '../../../config/file-on-disk.ts';
 import { type Configured, loadConfig } from '../../../config/load.ts';
 import type { Environment } from '../../../config/read-environment.ts';
+import { hasData } from '../../../daemon/preflight/has-data.ts';
+import { directoryOf, textOf, withJoined } from '../../../daemon/preflight/joined.ts';
 import { defaultDirectory } from '../../../storage/data-dir/default-directory.ts';
 import { hasJoined } from '../../../storage/data-dir/joined-file.ts';
-import { hasData } from '../../preflight/has-data.ts';
-import { directoryOf, textOf, withJoined } from '../../preflight/joined.ts';
 import type { Finding } from '../finding.ts';
 import { fatalFinding } from './fatal-finding.ts';
 

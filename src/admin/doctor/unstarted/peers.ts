@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { FatalError } from '../../../base/exit-codes.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import type { Config } from '../../../config/config.ts';
+import { storedMembers } from '../../../daemon/preflight/renaming.ts';
 import { bindUrls } from '../../../net/bind-url.ts';
 import type { PeerTls } from '../../../net/peers/http-client.ts';
 import { fetchMembers } from '../../../net/peers/members-page.ts';
@@ -11,7 +12,6 @@ import { bootstrapCluster } from '../../../runtime/cluster-bootstrap.ts';
 import { agreedMatch, matchMember, type ReportedCluster, refuseIfFounded } from '../../../state/members/joining.ts';
 import type { MemberIdentity } from '../../../storage/data-dir/member-identity.ts';
 import { isSystemError } from '../../../storage/fs/durable-files.ts';
-import { storedMembers } from '../../preflight/renaming.ts';
 import { type Checked, checked, type Finding, listOf, notChecked, PASSED } from '../finding.ts';
 import { fatalFinding, findingsOf } from './fatal-finding.ts';
 
@@ -92,7 +92,7 @@ function* judgeUnresponsive(where: string, responses: readonly PeerResponse[], r
 	}
 }
 
-/** Applies the same rules as cli/join.ts. */
+/** Applies the same rules as daemon/join.ts. */
 function judgeFirstBoot(config: Config, views: readonly ReportedCluster[]): Promise<readonly Finding[]> {
 	return findingsOf(config.name, () => {
 		if (config.initialClusterState === 'new') {

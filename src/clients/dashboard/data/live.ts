@@ -5,8 +5,8 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { ClusterEvent, ClusterWriteHistory, PastState } from '../../../protocol/interfaces/dashboard-state.ts';
 import type { TailBatch } from '../../../protocol/interfaces/key-tail.ts';
-import { emptyHistory, historyFrom, type RttHistory, withRttSample } from '../../status/rtt-history.ts';
-import { EMPTY_STREAM_STATE, rttSampleOf, type StreamState, withEvent } from '../../status/stream-state.ts';
+import { emptyHistory, historyFrom, type RttHistory, withRttSample } from '../../../status/rtt-history.ts';
+import { EMPTY_STREAM_STATE, rttSampleOf, type StreamState, withEvent } from '../../../status/stream-state.ts';
 import { NO_TAIL, type TailState, withBatch } from '../keys/tail-state.ts';
 import { fetchJson } from './fetch-json.ts';
 import { listenWhileVisible } from './stream.ts';

@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { showBytes } from '../../../base/text/quantities.ts';
 import type { KeyHistory, KeyRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { diffLines } from '../../status/line-diff.ts';
+import { diffLines } from '../../../status/line-diff.ts';
 import { fetchJson } from '../data/fetch-json.ts';
 import { FORMATS, type Format, isText, readText, showText, showValue, textToBase64 } from './bytes.ts';
 import { Editor, Problem, type Stored } from './editor.tsx';

@@ -2,7 +2,7 @@
 
 import { showAge } from '../../../base/text/quantities.ts';
 import type { ElectionState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleIn } from '../../status/member-title.ts';
+import { titleIn } from '../../../status/member-title.ts';
 import { showTime } from '../parts/local-time.ts';
 import { Table } from '../parts/table.tsx';
 

@@ -2,9 +2,9 @@
 
 import { showMs } from '../../../base/text/quantities.ts';
 import type { LinkState, MemberRow, MemberState } from '../../../protocol/interfaces/dashboard-state.ts';
-import { type AckLatency, ackLatencies } from '../../status/acknowledgements.ts';
-import { currentRtt, entriesBehind } from '../../status/follower-stats.ts';
-import { titleOf } from '../../status/member-title.ts';
+import { type AckLatency, ackLatencies } from '../../../status/acknowledgements.ts';
+import { currentRtt, entriesBehind } from '../../../status/follower-stats.ts';
+import { titleOf } from '../../../status/member-title.ts';
 import type { Live } from '../data/live.ts';
 import { Table } from '../parts/table.tsx';
 

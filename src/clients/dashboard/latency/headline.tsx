@@ -1,7 +1,7 @@
 /** The cluster's health in one sentence: the most important alert and its remedy, or a summary if there is no alert. */
 import type { Alert, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../status/member-title.ts';
-import { leaderOf } from '../../status/stream-state.ts';
+import { titleOf } from '../../../status/member-title.ts';
+import { leaderOf } from '../../../status/stream-state.ts';
 import { addressOf } from '../data/route.ts';
 
 interface HeadlineProps {

@@ -1,6 +1,6 @@
 /** Finds the elections and restarts that the history charts mark, and dates them on the clock of the member that serves the page. */
 import type { ClusterWriteHistory, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleIn, titleOf } from '../../status/member-title.ts';
+import { titleIn, titleOf } from '../../../status/member-title.ts';
 import type { Mark } from '../parts/mark-labels.ts';
 
 /** `since` is in Unix milliseconds. The marks are sorted oldest first. */

@@ -2,7 +2,7 @@
 
 import { showRoughly } from '../../../base/text/quantities.ts';
 import type { ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
-import { adviceOf } from '../../status/advice.ts';
+import { adviceOf } from '../../../status/advice.ts';
 import {
 	columnNames,
 	inputsOf,
@@ -13,7 +13,7 @@ import {
 	RTT_NOTE,
 	showRtt,
 	statusOf,
-} from '../../status/placement.ts';
+} from '../../../status/placement.ts';
 
 /** The characters that fit into the header of the matrix on a phone. */
 const HEADER_CHARACTERS_MAX = 28;

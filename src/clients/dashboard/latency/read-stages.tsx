@@ -3,7 +3,7 @@
 import { meanOf } from '../../../base/text/metric-lines.ts';
 import { showRoughly } from '../../../base/text/quantities.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../status/member-title.ts';
+import { titleOf } from '../../../status/member-title.ts';
 import type { Live } from '../data/live.ts';
 import { describeDominant, type Stage, sumOf } from '../parts/stage.ts';
 import { StageBar } from '../parts/stage-bar.tsx';

@@ -5,7 +5,7 @@
 
 import { meanOf, type Scrape, samplesOf } from '../../../base/text/metric-lines.ts';
 import type { ClusterState, LinkState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { leaderOf } from '../../status/stream-state.ts';
+import { leaderOf } from '../../../status/stream-state.ts';
 import type { Stage } from '../parts/stage.ts';
 
 export interface FollowerLatency {

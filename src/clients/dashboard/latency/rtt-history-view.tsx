@@ -1,7 +1,7 @@
 /** The chart of RTTs between the leader and each member over the last hour or day, with markers for elections and restarts. */
 import type { ClusterState, RttSpan } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../status/member-title.ts';
-import { SPANS, type SpanName, stepsOf } from '../../status/rtt-history.ts';
+import { titleOf } from '../../../status/member-title.ts';
+import { SPANS, type SpanName, stepsOf } from '../../../status/rtt-history.ts';
 import type { Live } from '../data/live.ts';
 import { addressOf } from '../data/route.ts';
 import { Chart } from '../parts/chart.tsx';

@@ -5,8 +5,8 @@
 
 import { showRate, showRoughly } from '../../../base/text/quantities.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../status/member-title.ts';
-import { leaderOf } from '../../status/stream-state.ts';
+import { titleOf } from '../../../status/member-title.ts';
+import { leaderOf } from '../../../status/stream-state.ts';
 import { useWidth } from '../parts/width.ts';
 import type { FollowerLatency, Replication } from './replication.ts';
 import { type Point, type Star, starOf } from './star.ts';

@@ -2,9 +2,9 @@
 
 import { showRoughly } from '../../../base/text/quantities.ts';
 import type { Alert, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../status/member-title.ts';
-import { SPANS } from '../../status/rtt-history.ts';
-import { leaderOf } from '../../status/stream-state.ts';
+import { titleOf } from '../../../status/member-title.ts';
+import { SPANS } from '../../../status/rtt-history.ts';
+import { leaderOf } from '../../../status/stream-state.ts';
 import type { Live } from '../data/live.ts';
 import type { RouteParams } from '../data/route.ts';
 import { Collapsible } from '../parts/collapsible.tsx';

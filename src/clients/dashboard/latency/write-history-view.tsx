@@ -2,8 +2,8 @@
 
 import { showRoughly } from '../../../base/text/quantities.ts';
 import type { ClusterState, ClusterWriteHistory, WriteSpan } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../status/member-title.ts';
-import { SPANS, type SpanName } from '../../status/rtt-history.ts';
+import { titleOf } from '../../../status/member-title.ts';
+import { SPANS, type SpanName } from '../../../status/rtt-history.ts';
 import { addressOf } from '../data/route.ts';
 import { Chart } from '../parts/chart.tsx';
 import { Choice } from '../parts/choice.tsx';

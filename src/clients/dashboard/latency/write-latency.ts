@@ -2,9 +2,9 @@
 
 import { meanOf, type Scrape } from '../../../base/text/metric-lines.ts';
 import type { ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../status/member-title.ts';
-import { placementOf } from '../../status/placement.ts';
-import { leaderOf } from '../../status/stream-state.ts';
+import { titleOf } from '../../../status/member-title.ts';
+import { placementOf } from '../../../status/placement.ts';
+import { leaderOf } from '../../../status/stream-state.ts';
 import { longestOf, type Stage } from '../parts/stage.ts';
 import { type Replication, recentOf } from './replication.ts';
 

@@ -2,7 +2,7 @@
 
 import { showRoughly } from '../../../base/text/quantities.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../status/member-title.ts';
+import { titleOf } from '../../../status/member-title.ts';
 import type { Live } from '../data/live.ts';
 import { describeDominant, sumOf } from '../parts/stage.ts';
 import { StageBar } from '../parts/stage-bar.tsx';

@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { type Samples, type Scrape, samplesOf, totalOf } from '../../../base/text/metric-lines.ts';
 import { showBytes } from '../../../base/text/quantities.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../status/member-title.ts';
+import { titleOf } from '../../../status/member-title.ts';
 import type { Live } from '../data/live.ts';
 import { levelsOf, Sparkline } from '../parts/sparkline.tsx';
 import { Table } from '../parts/table.tsx';

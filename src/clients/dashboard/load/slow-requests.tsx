@@ -2,7 +2,7 @@
 
 import { showMs } from '../../../base/text/quantities.ts';
 import type { MemberRow, SlowCall } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../status/member-title.ts';
+import { titleOf } from '../../../status/member-title.ts';
 import { addressOf } from '../data/route.ts';
 import { Choice } from '../parts/choice.tsx';
 import { showTime } from '../parts/local-time.ts';

@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { increases, type MetricSample, quantileMs, type Scrape, totalOf } from '../../../base/text/metric-lines.ts';
 import { showBytes, showMs, showRate } from '../../../base/text/quantities.ts';
 import type { ClusterState, MemberRow, MemberState } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../status/member-title.ts';
+import { titleOf } from '../../../status/member-title.ts';
 import type { Live } from '../data/live.ts';
 import type { RouteParams } from '../data/route.ts';
 import { levelsOf, ratesOf, Sparkline } from '../parts/sparkline.tsx';

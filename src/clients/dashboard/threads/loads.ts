@@ -1,6 +1,6 @@
 /** Turns a member's report of its threads into what the diagram shows. */
 import type { ThreadState } from '../../../protocol/interfaces/dashboard-state.ts';
-import { roleOf } from '../../status/thread-load.ts';
+import { roleOf } from '../../../status/thread-load.ts';
 import type { Role } from './layout.ts';
 
 /** A part of a bar. `busy` is for time that cannot be divided into the other kinds. */

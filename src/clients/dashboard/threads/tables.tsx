@@ -2,8 +2,8 @@
 
 import { increases, quantileMs, type Scrape, samplesOf } from '../../../base/text/metric-lines.ts';
 import { showMs, showRate } from '../../../base/text/quantities.ts';
-import type { ClusterState, } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../status/member-title.ts';
+import type { ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
+import { titleOf } from '../../../status/member-title.ts';
 import type { Live } from '../data/live.ts';
 import { ratesOf, Sparkline } from '../parts/sparkline.tsx';
 import { Table } from '../parts/table.tsx';

@@ -13,7 +13,7 @@ import { parseResult, RESULT_FORMAT, type RequestName, type Result, type Row, ty
 import { Series } from '../../../../src/admin/ctl/bench/series.ts';
 import { ROOT } from '../../../../src/admin/ctl/commands.ts';
 import { runCtl } from '../../../../src/admin/ctl/main.ts';
-import { findSubcommand } from '../../../../src/admin/ctl/parse.ts';
+import { findSubcommand } from '../../../../src/base/arguments/parse-command.ts';
 import { readSamples } from '../../../../src/base/text/metric-lines.ts';
 import { GRPC, RpcError } from '../../../../src/clients/library/rpc-error.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { Resolver } from 'node:dns/promises';
 import { test } from 'node:test';
-import { discoverEndpoints } from '../../../../src/admin/ctl/discover.ts';
-import type { FlagValues } from '../../../../src/admin/ctl/flag-values.ts';
 import { GLOBAL_FLAGS } from '../../../../src/admin/ctl/global-flags.ts';
-import { parse } from '../../../../src/admin/ctl/parse.ts';
+import type { FlagValues } from '../../../../src/base/arguments/flag-values.ts';
+import { parse } from '../../../../src/base/arguments/parse-command.ts';
+import { discoverEndpoints } from '../../../../src/clients/flags/srv-endpoints.ts';
 import { DnsServer } from '../../../support/network/dns-server.ts';
 
 const ROOT = { name: 'ctl', short: '', sharedFlags: GLOBAL_FLAGS, load: async () => async () => {} };

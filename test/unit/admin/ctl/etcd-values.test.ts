@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ROOT } from '../../../../src/admin/ctl/commands.ts';
-import type { FlagValues } from '../../../../src/admin/ctl/flag-values.ts';
 import { channelOptions, readEnvironment } from '../../../../src/admin/ctl/global-flags.ts';
-import { parse } from '../../../../src/admin/ctl/parse.ts';
+import type { FlagValues } from '../../../../src/base/arguments/flag-values.ts';
+import { parse } from '../../../../src/base/arguments/parse-command.ts';
 
 function flagsOf(...argv: readonly string[]): FlagValues {
 	const parsed = parse(ROOT, argv);

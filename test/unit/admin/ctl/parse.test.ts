@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Command } from '../../../../src/admin/ctl/command.ts';
 import { ROOT } from '../../../../src/admin/ctl/commands.ts';
-import { findSubcommand, type ParseResult, parse } from '../../../../src/admin/ctl/parse.ts';
+import { findSubcommand, type ParseResult, parse } from '../../../../src/base/arguments/parse-command.ts';
 
 const nameOf = (parsed: ParseResult): string => parsed.path.map(({ name }) => name).join(' ');
 

@@ -1,7 +1,7 @@
 // Needs: linux
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { machineFacts } from '../../../../src/admin/doctor/member/machine.ts';
+import { machineFacts } from '../../../../src/services/member-facts/machine.ts';
 import { openLmdbEngine } from '../../../../src/storage/lmdb/engine.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../../support/cleanup.ts';
 

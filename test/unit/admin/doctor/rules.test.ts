@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import { alertToFinding, judgeAddresses } from '../../../../src/admin/doctor/cluster/rules.ts';
 import { exitCodeOf } from '../../../../src/admin/doctor/finding.ts';
 import { diagnosisLines } from '../../../../src/admin/doctor/format.ts';
-import type { MachineFacts } from '../../../../src/admin/doctor/member/facts.ts';
 import { judgeCertificates, judgeMachine } from '../../../../src/admin/doctor/member/rules.ts';
 import { findAlerts } from '../../../../src/server/dashboard/alerts.ts';
+import type { MachineFacts } from '../../../../src/services/member-facts/facts.ts';
 import { foundIn } from '../../../support/members/doctor.ts';
 
 const GIBIBYTE = 2 ** 30;

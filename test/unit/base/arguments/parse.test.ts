@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { tableOf } from '../../../../src/admin/ctl/flag.ts';
+import { tableOf } from '../../../../src/base/arguments/flag.ts';
 import { type FlagStyle, parseArguments } from '../../../../src/base/arguments/parse.ts';
 import { parseBoolean, parseSignedDuration, parseWholeNumber } from '../../../../src/base/arguments/scalars.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { diffLines } from '../../../../src/clients/status/line-diff.ts';
+import { diffLines } from '../../../../src/status/line-diff.ts';
 
 test('line diff: a replaced line is removed before its successor is added', () => {
 	const lines = diffLines('a\nb\nc\n', 'a\nx\nc\n').map(({ kind, text }) => `${kind} ${text}`);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { openMainThread } from '../../../../src/cli/early-threads.ts';
 import { checkSettings } from '../../../../src/config/check.ts';
+import { openMainThread } from '../../../../src/daemon/early-threads.ts';
 import type { ThreadTask } from '../../../../src/runtime/threads/control.ts';
 import { Supervisor } from '../../../../src/runtime/threads/supervisor.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readSamples } from '../../../../src/base/text/metric-lines.ts';
-import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../../src/clients/status/stream-state.ts';
 import type { ClusterEvent, ClusterState, MemberState, SlowCall } from '../../../../src/protocol/interfaces/dashboard-state.ts';
 import { StateEvents, type LastSent as Told } from '../../../../src/server/dashboard/state-events.ts';
+import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../../src/status/stream-state.ts';
 
 const CALL: SlowCall = {
 	at: 1,

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Index } from '../../../../src/base/brand.ts';
-import { hasPeerWithData } from '../../../../src/cli/lost-data.ts';
+import { hasPeerWithData } from '../../../../src/daemon/lost-data.ts';
 import { chainName, nameOf } from '../../../../src/services/backups/archive-names.ts';
 import { chainsOf, chainsWithRevision } from '../../../../src/services/backups/pitr/catalog.ts';
 import { historyOf, isAbandoned, lineageOf, type Restore } from '../../../../src/services/backups/restores/lineage.ts';

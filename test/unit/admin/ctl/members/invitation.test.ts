@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Context } from '../../../../../src/admin/ctl/command.ts';
 import { invite } from '../../../../../src/admin/ctl/members/invitation.ts';
-import { type JoinToken, readToken, unseal } from '../../../../../src/admin/ctl/members/join-token.ts';
 import type { Invitation } from '../../../../../src/base/invitations.ts';
+import { type JoinToken, readToken, unseal } from '../../../../../src/daemon/join-token.ts';
 
 /** Returns the options that a machine receives when it joins as m4, in a cluster with this client URL. */
 async function optionsOf(clientUrl: string, flags: Readonly<Record<string, string>>): Promise<Readonly<Record<string, string>>> {

@@ -10,7 +10,7 @@ import {
 	unseal,
 	withAuthorityMac,
 	writeToken,
-} from '../../../../../src/admin/ctl/members/join-token.ts';
+} from '../../../../../src/daemon/join-token.ts';
 import { forge } from '../../../../support/certificates/forge.ts';
 
 const BUNDLE = { options: { name: 'm4' }, certificates: null };
