@@ -4,6 +4,7 @@
  */
 
 import { assert } from './assert.ts';
+import { ByteArena } from './byte-arena.ts';
 import { copyBytes } from './bytes.ts';
 import { crc32 } from './crc32.ts';
 import type { ReadView, Tree, WriteView } from './engine.ts';
@@ -15,6 +16,13 @@ import { readUint32, writeUint32 } from './uint48.ts';
 export const CRC_BYTES = 4;
 
 const KEY_BYTES_SHOWN = 64;
+
+const arena = new ByteArena(2 ** 16);
+
+/** Returns zeroed memory for a record that is about to be stored. The engine copies it, so it must not be kept. */
+export function newRecord(bytes: number): Uint8Array {
+	return arena.take(bytes);
+}
 
 export function isIntact(key: Uint8Array, record: Uint8Array): boolean {
 	return record.length >= CRC_BYTES && readUint32(record, 0) === crc32(record, crc32(key), CRC_BYTES);
@@ -48,7 +56,7 @@ export function getContent(view: ReadView, tree: Tree, key: Uint8Array): Uint8Ar
 }
 
 export function putContent(view: WriteView, tree: Tree, key: Uint8Array, content: Uint8Array): void {
-	const record = new Uint8Array(CRC_BYTES + content.length);
+	const record = newRecord(CRC_BYTES + content.length);
 	record.set(content, CRC_BYTES);
 	putRecord(view, tree, key, record);
 }

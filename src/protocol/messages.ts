@@ -219,7 +219,8 @@ export const RESPONSE_FOLLOWS = -1;
 
 /**
  * Sent to every API worker after each applied batch and each LMDB commit, with the results of that worker's requests. The batch is durable on a
- * quorum. Its LMDB commit may still be pending, but only if the batch changed nothing but keys and leases and every request came from proposeEarlyAck().
+ * quorum. Its LMDB commit may still be pending, but only if the batch changed nothing but v3 keys, v2 keys and leases, and every
+ * request came from proposeEarlyAck().
  */
 export interface Settled {
 	readonly kind: 'settled';

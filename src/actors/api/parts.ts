@@ -1,6 +1,8 @@
 /** Creates the parts of the api actor, and connects them to each other and to the outbox. */
+
 import { WORKER_WATCH_STREAMS_MAX } from '../../base/limits.ts';
 import { COMMAND_KIND, entryKindOf } from '../../protocol/command.ts';
+import type { ReadDone } from '../../protocol/interfaces/api-worker.ts';
 import { list } from '../../state/members/table.ts';
 import { PendingQueries } from '../pending-queries.ts';
 import { Admission } from './admission.ts';
@@ -41,6 +43,10 @@ export function openParts(options: ApiActorOptions, ports: ApiActorPorts) {
 	const reads = new PendingReads({ repeatTicks: options.readRepeatTicks, clock: ports.clock }, admission, store, outbox);
 	const queries = new PendingQueries(() => admission.nextId());
 	const statusQueries = new StatusQueries(admission, queries, outbox);
+	const awaitApplied = (done: ReadDone): void => {
+		reads.addLocal({ deadline: admission.deadline, done, key: null });
+		wake();
+	};
 	return {
 		wakeup,
 		store,
@@ -78,7 +84,7 @@ export function openParts(options: ApiActorOptions, ports: ApiActorPorts) {
 			wake,
 			streamsMax: WORKER_WATCH_STREAMS_MAX,
 		}),
-		v2Watches: new WorkerV2Watches({ read: (work) => store.reader.read(work), wake }),
+		v2Watches: new WorkerV2Watches({ store, awaitApplied, wake }),
 		elections: new ElectionHistory(),
 		/** Set only on worker 0, so that each leader change is logged once. */
 		leaderLogger: publication === null ? null : new LeaderLogger(ports.logger),

@@ -29,13 +29,13 @@ import { eventJson } from '../../state/v2/event-json.ts';
 import { readState, walk } from '../../state/v2/nodes.ts';
 import { splitPath } from '../../state/v2/path.ts';
 import { WatchTree } from '../../state/v2/watching/watch-tree.ts';
+import type { WorkerStore } from './store.ts';
 import { V2Watcher } from './v2-watcher.ts';
 
-const encoder = new TextEncoder();
-
 export interface WorkerV2WatchPorts {
-	/** Reads the store as of its latest LMDB commit. */
-	read<T>(work: (view: ReadView) => T): T;
+	readonly store: Pick<WorkerStore, 'reader' | 'visible'>;
+	/** Waits until the applied entries are committed to LMDB. */
+	readonly awaitApplied: (done: (code: number) => void) => void;
 	/** Schedules an iteration. */
 	readonly wake: () => void;
 }
@@ -60,6 +60,10 @@ export class WorkerV2Watches implements V2Watches {
 	#matchedUpTo = 0;
 	/** True if the store may have new events. */
 	#mayHaveEvents = false;
+	/** The Raft index of the last batch that may have v2 events, and of the last one that is known to be visible to the watchers. */
+	#announced = 0;
+	#followed = 0;
+	#isFollowing = false;
 	#isDraining = false;
 	/** Counts watch requests, including rejected ones. */
 	requests = 0;
@@ -77,7 +81,7 @@ export class WorkerV2Watches implements V2Watches {
 		if (this.#isDraining || this.#open.size >= WORKER_V2_WATCHERS_MAX) {
 			return { kind: 'refused', code: this.#isDraining ? CODES.stopped.code : CODES.too_many_requests.code };
 		}
-		return this.#ports.read((view) => {
+		return this.#ports.store.reader.read((view) => {
 			const { index } = readState(view);
 			const oldest = oldestEventIndex(view);
 			if (request.since !== 0n && request.since < BigInt(oldest)) {
@@ -88,13 +92,40 @@ export class WorkerV2Watches implements V2Watches {
 			const watcher = new V2Watcher({ request, listener, startIndex: index, next }, this);
 			this.#open.add(watcher);
 			this.#classify(watcher, view, index);
+			this.follow();
 			return { kind: 'open', watch: watcher };
 		});
 	}
 
-	/** Called after an LMDB commit that may contain v2 events. */
-	settled(): void {
-		this.#mayHaveEvents = this.#open.size > 0;
+	awaitWrites(done: (code: number) => void): void {
+		if (this.#ports.store.visible >= this.#announced) {
+			done(CODES.ok.code);
+		} else {
+			this.#ports.awaitApplied(done);
+		}
+	}
+
+	/** Called after a batch that may have v2 events. Its LMDB commit may be pending. */
+	settled(upTo: number): void {
+		this.#announced = upTo;
+		this.follow();
+	}
+
+	/** Makes the announced events visible if there are watchers. It is called at each tick too, because the wait for the store can be refused. */
+	follow(): void {
+		const announced = this.#announced;
+		if (this.#open.size === 0 || this.#isFollowing || this.#followed >= announced) {
+			return;
+		}
+		this.#isFollowing = true;
+		this.awaitWrites((code) => {
+			this.#isFollowing = false;
+			this.#mayHaveEvents = true;
+			if (code === CODES.ok.code) {
+				this.#followed = announced;
+				this.follow();
+			}
+		});
 	}
 
 	/** Called once per iteration. Delivers a bounded number of events, so that other requests are not starved. */
@@ -102,7 +133,7 @@ export class WorkerV2Watches implements V2Watches {
 		let left = this.#deliver(V2_WATCH_DELIVERIES_PER_ITERATION);
 		// Live watchers come first: their events must be read before the history drops them.
 		for (let slices = V2_WATCH_SLICES_PER_ITERATION; this.#mayHaveEvents && left > 0 && slices > 0; slices--) {
-			this.#ports.read((view) => this.#readLiveEvents(view, readState(view).index));
+			this.#ports.store.reader.read((view) => this.#readLiveEvents(view, readState(view).index));
 			left = this.#deliver(left);
 		}
 		if (this.#lagging.size > 0 && left > 0) {
@@ -166,7 +197,7 @@ export class WorkerV2Watches implements V2Watches {
 			return cached;
 		}
 		const { index, action } = event;
-		const encoded = { index, action, json: encoder.encode(eventJson(event, false)) };
+		const encoded = { index, action, json: eventJson(event, false) };
 		if (encoded.json.length <= V2_WATCH_PRINTED_BYTES_MAX) {
 			this.#cache.set(index, encoded);
 		}
@@ -222,7 +253,7 @@ export class WorkerV2Watches implements V2Watches {
 			catchUpsLeft -= 1;
 			// Move it to the back of the queue.
 			this.#lagging.delete(watcher);
-			const { events, index, hasGap } = this.#ports.read((view) => {
+			const { events, index, hasGap } = this.#ports.store.reader.read((view) => {
 				const events = readEvents(view, watcher.next, V2_WATCH_SLICE_EVENTS);
 				const hasGap = (events[0]?.index ?? 0) > watcher.next && watcher.next < oldestEventIndex(view);
 				return { events, index: readState(view).index, hasGap };
@@ -233,7 +264,7 @@ export class WorkerV2Watches implements V2Watches {
 			}
 			watcher.catchUp(events, index, (event) => this.#encode(event));
 			if (watcher.isReady) {
-				this.#ports.read((view) => this.#classify(watcher, view, readState(view).index));
+				this.#ports.store.reader.read((view) => this.#classify(watcher, view, readState(view).index));
 			}
 		}
 	}

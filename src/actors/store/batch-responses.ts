@@ -24,6 +24,8 @@ export class BatchResponses {
 	readonly #own = emptyColumns();
 	/** True if the batch must be committed to LMDB before the responses are sent, because an API worker will read the results from LMDB. */
 	needsCommit = false;
+	/** True if the batch may have changed v2 keys. Every API worker must then be woken, because it may have v2 watchers. */
+	hasV2Events = false;
 	readonly outlines: SentOutline[] = [];
 
 	constructor(apiWorkers: number) {

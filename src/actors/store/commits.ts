@@ -75,7 +75,7 @@ export class StoreCommits {
 		}
 		this.#ports.originals?.reset(this.#subscribers.size === 0 ? 0 : RECORDS_BYTES_MAX);
 		// API workers retry their lost proposals as soon as they see a new term.
-		this.#report(responses, isUrgent || isNewTerm);
+		this.#report(responses, isUrgent || isNewTerm || responses.hasV2Events);
 	}
 
 	/** Makes all applied entries visible, then sends `responses`. */

@@ -47,6 +47,11 @@ export type V2WatchOpened =
 	| { readonly kind: 'refused'; readonly code: number };
 
 export interface V2Watches {
+	/**
+	 * Waits until the reader sees every v2 write that this member has applied, as far as this worker knows. `code` is from base/error-codes.ts. Unlike
+	 * `awaitApplied`, this causes no LMDB commit if only v3 writes are pending.
+	 */
+	awaitWrites(done: (code: number) => void): void;
 	/** The listener is not called until a later iteration. */
 	open(request: V2WatchRequest, listener: V2WatchListener): V2WatchOpened;
 	readonly size: number;

@@ -15,7 +15,7 @@ import { encodeV2Request, V2_DEFAULTS, V2_OPERATION, type V2Request } from '../.
 import { decodeV2Response } from '../../state/v2/response-codec.ts';
 import { type HttpRoute, methodRoute, parametersOf, sendText } from '../http/router.ts';
 import type { V2Authorizer } from './auth/authorizer.ts';
-import { readCluster, readClusterId } from './cluster-view.ts';
+import { clusterIdOf, readCluster } from './cluster-view.ts';
 import type { V2Writer } from './quota-share.ts';
 import { refuseMessage, send, TEXT_TYPE } from './reply.ts';
 import { schemeOf } from './write-routing.ts';
@@ -60,7 +60,7 @@ function handleNew(request: IncomingMessage, response: ServerResponse, ports: Di
 		if (admission.ok) {
 			makeToken({ request, response, worker, writer: authorizer.writer(worker), path, size, user: admission.user });
 		} else {
-			refuseMessage({ request, response, clusterId: worker.reader.read(readClusterId) }, admission);
+			refuseMessage({ request, response, clusterId: clusterIdOf(worker) }, admission);
 		}
 	});
 }

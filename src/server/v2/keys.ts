@@ -4,7 +4,6 @@
  */
 
 import type { IncomingMessage } from 'node:http';
-import { must } from '../../base/assert.ts';
 import type { WriteObserver } from '../../base/call-meter.ts';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import type { ReadView } from '../../base/engine.ts';
@@ -15,18 +14,17 @@ import type { MemoryPool } from '../../protocol/interfaces/memory-pool.ts';
 import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
 import { type KeyAccess, mayAccess } from '../../state/v2/auth/permissions.ts';
 import type { V2Failure } from '../../state/v2/event.ts';
-import { openLargeV2, openV2, tooLarge, V2Listing, type V2Read } from '../../state/v2/read.ts';
+import { openV2, tooLarge, V2Listing, type V2Read } from '../../state/v2/read.ts';
 import { encodeV2Request } from '../../state/v2/request-codec.ts';
 import { decodeV2Response, encodeFailure } from '../../state/v2/response-codec.ts';
 import type { WriteForwarding } from '../disk/write-forwarding.ts';
 import type { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import { allowOnly } from '../http/router.ts';
 import type { V2Authorizer, WriteRouting } from './auth/authorizer.ts';
-import { readClusterId } from './cluster-view.ts';
 import { type Form, readForm } from './form.ts';
-import { LargeListing, LISTING_CHARACTERS_AT_ONCE } from './large-listing.ts';
+import { LargeListing, LISTING_PIECE_BYTES } from './large-listing.ts';
 import { type Parameters, parseParameters, toMutation } from './parameters.ts';
-import { beginListing, forResponse, type ReplyTarget, refuseKeys, sendKeyError, sendRaftError, sendTreeResult } from './reply.ts';
+import { beginListing, forResponse, isAbandoned, type ReplyTarget, refuseKeys, sendKeyError, sendRaftError, sendTreeResult } from './reply.ts';
 import type { ReadCounts } from './stats.ts';
 import { watchKeys } from './watch.ts';
 import { acceptOrRedirect } from './write-routing.ts';
@@ -34,6 +32,11 @@ import { acceptOrRedirect } from './write-routing.ts';
 export interface V2Options {
 	/** The size limit for a proposal. Values below FORM_BYTES_MAX have no effect. The HTTP body may be larger because of percent-encoding. */
 	readonly maxRequestBytes: number;
+	/**
+	 * True if this is the member's only API worker. Writes are then acknowledged before their LMDB commit. With several workers, the client's next read
+	 * could reach one that does not know of the write yet.
+	 */
+	readonly isOnlyWorker: boolean;
 	/** How a follower handles writes. */
 	readonly writeRouting: WriteRouting;
 	/** Counts reads for /v2/stats. */
@@ -75,37 +78,37 @@ const PARAMETER_BYTES_MAX = 65_536;
 /** Go's size limit for forms. etcd 3.4 has no other size limit for v2 requests. --max-request-bytes can raise this limit but not lower it. */
 const FORM_BYTES_MAX = 10 * 2 ** 20;
 
-export function handleKeys(parts: Omit<Exchange, 'clusterId'>): void {
-	const { request, response, worker, options } = parts;
+export function handleKeys(exchange: Exchange): void {
+	const { request, response, worker, authorizer, options } = exchange;
 	if (!allowOnly(METHODS, request, response)) {
 		return;
 	}
-	const exchange = { ...parts, clusterId: worker.reader.read(readClusterId) };
 	if (worker.disk.isStalled) {
 		request.resume();
 		sendRaftError(exchange, CODES.storage_stalled.code);
 		return;
 	}
 	const bytesMax = Math.max(FORM_BYTES_MAX, options.maxRequestBytes * ENCODED_BYTES_PER_BYTE + PARAMETER_BYTES_MAX);
-	parts.authorizer.screenLargeBody(
+	authorizer.screenLargeBody(
 		response,
 		() => accessOf(exchange, { recursive: false }),
 		(refusal) => refuseKeys(exchange, refusal),
 	);
-	readForm(request, parts.query, bytesMax, (form) => serve(exchange, form));
+	readForm(request, exchange.query, bytesMax, (form) => serve(exchange, form));
 }
 
 function serve(exchange: Exchange, form: Form): void {
-	const { request } = exchange;
+	const { request, response, worker, authorizer, options, path, query, clusterId } = exchange;
 	const parsed = parseParameters(request.method ?? '', form);
 	if (!parsed.ok) {
 		sendKeyError(exchange, parsed);
 		return;
 	}
 	const { parameters } = parsed;
-	exchange.authorizer.admit(request, exchange.response, accessOf(exchange, parameters), (admission) => {
+	authorizer.admit(request, response, accessOf(exchange, parameters), (admission) => {
 		if (admission.ok) {
-			serveAdmitted({ ...exchange, parameters, user: admission.user, isCurrent: admission.isCurrent });
+			const { user, isCurrent } = admission;
+			serveAdmitted({ request, response, worker, authorizer, options, path, query, clusterId, parameters, user, isCurrent });
 		} else {
 			refuseKeys(exchange, admission);
 		}
@@ -120,7 +123,7 @@ function serveAdmitted(exchange: Admitted): void {
 	const { parameters } = exchange;
 	const method = exchange.request.method ?? '';
 	if (method === 'GET' && parameters.wait && !parameters.quorum) {
-		watchKeys({ ...exchange, mayDeliver: (event) => exchange.authorizer.mayDeliver(event, exchange.isCurrent) });
+		afterWrites(exchange, () => watchKeys(exchange, (event) => exchange.authorizer.mayDeliver(event, exchange.isCurrent)));
 	} else if (method === 'GET' || method === 'HEAD') {
 		read(exchange);
 	} else {
@@ -133,8 +136,8 @@ function read(exchange: Admitted): void {
 	const { parameters } = exchange;
 	const what = { path: Buffer.from(exchange.path, 'latin1'), recursive: parameters.recursive };
 	if (exchange.request.method !== 'GET' || !parameters.quorum) {
-		exchange.worker.awaitPromises(() => serveRead(exchange, what));
-	} else if (acceptOrRedirect({ ...exchange, routing: exchange.authorizer.routing(exchange.options.writeRouting) }, () => read(exchange))) {
+		exchange.worker.awaitPromises(() => afterWrites(exchange, () => serveRead(exchange, what)));
+	} else if (isAccepted(exchange, read)) {
 		exchange.worker.awaitLinearizable((code) => {
 			if (code !== CODES.ok.code) {
 				sendRaftError(exchange, code);
@@ -147,19 +150,37 @@ function read(exchange: Admitted): void {
 	}
 }
 
+function isAccepted(exchange: Admitted, retry: (exchange: Admitted) => void): boolean {
+	const routing = (): WriteRouting => exchange.authorizer.routing(exchange.options.writeRouting);
+	return acceptOrRedirect(exchange, routing, () => retry(exchange));
+}
+
+function afterWrites(exchange: Admitted, serve: () => void): void {
+	exchange.worker.v2Watches.awaitWrites((code) => {
+		if (code !== CODES.ok.code) {
+			sendRaftError(exchange, code);
+		} else if (!isAbandoned(exchange.response)) {
+			serve();
+		}
+	});
+}
+
 /** Serves a read immediately, or queues it if it is a large listing. */
 function serveRead(exchange: Admitted, what: Omit<V2Read, 'now'>): void {
 	const { worker, response, options } = exchange;
-	const read = { ...what, now: Date.now() };
-	const found = worker.reader.read((view) => (mayRead(exchange, view) ? openV2(view, read, LISTING_CHARACTERS_AT_ONCE) : null));
-	if (found === 'larger') {
-		if (!options.listings.add(largeListing(exchange, what))) {
-			refuseKeys(exchange, { ok: false, busy: true });
-		}
-	} else if (isListing(exchange, found)) {
-		const body = must(found.print(Number.POSITIVE_INFINITY), 'listing has no content');
+	const read = { path: what.path, recursive: what.recursive, now: Date.now() };
+	const { found, body } = worker.reader.read((view) => {
+		const found = mayRead(exchange, view) ? openV2(view, read) : null;
+		return { found, body: found instanceof V2Listing ? found.printWhole(LISTING_PIECE_BYTES) : null };
+	});
+	if (!isListing(exchange, found)) {
+		return;
+	}
+	if (body !== null) {
 		begin(exchange, found, body.length);
 		response.end(body);
+	} else if (!options.listings.add(largeListing(exchange, what))) {
+		refuseKeys(exchange, { ok: false, busy: true });
 	}
 }
 
@@ -177,7 +198,7 @@ function largeListing(exchange: Admitted, what: Omit<V2Read, 'now'>): LargeListi
 					view.release();
 				}
 			};
-			const listing = mayRead(exchange, view) ? openLargeV2(view, { ...what, now: Date.now() }) : null;
+			const listing = mayRead(exchange, view) ? openV2(view, { ...what, now: Date.now() }) : null;
 			if (!isListing(exchange, listing)) {
 				release();
 				return null;
@@ -224,10 +245,10 @@ function begin(exchange: Admitted, { index }: V2Listing, bytes: number): void {
 
 function mutate(exchange: Admitted): void {
 	const { worker, options, user, parameters } = exchange;
-	const body = encodeV2Request({ ...toMutation(exchange.request.method ?? '', exchange.path, parameters, Date.now()), user });
+	const body = encodeV2Request(toMutation(exchange.request.method ?? '', exchange.path, parameters, Date.now(), user));
 	if (body.length > Math.max(FORM_BYTES_MAX, options.maxRequestBytes)) {
 		sendKeyError(exchange, { error: 'invalid_form', cause: CODES.request_too_large.text });
-	} else if (acceptOrRedirect({ ...exchange, routing: exchange.authorizer.routing(exchange.options.writeRouting) }, () => mutate(exchange))) {
+	} else if (isAccepted(exchange, mutate)) {
 		const isShort = worker.disk.isShort && exchange.request.method !== 'DELETE';
 		const began = performance.now();
 		const measure = (code: number): void =>
@@ -243,7 +264,13 @@ function mutate(exchange: Admitted): void {
 		};
 		const decided = (isAdmitted: boolean): void => {
 			if (isAdmitted) {
-				exchange.authorizer.writer(worker).propose(COMMAND_KIND.v2, body, forResponse(exchange.response, done));
+				const writer = exchange.authorizer.writer(worker);
+				// The checks of the quota share and of the free space see only what is committed to LMDB.
+				if (writer === worker && options.isOnlyWorker && !worker.disk.isShort) {
+					worker.proposeEarlyAck(COMMAND_KIND.v2, body, forResponse(exchange.response, done));
+				} else {
+					writer.propose(COMMAND_KIND.v2, body, forResponse(exchange.response, done));
+				}
 			} else {
 				measure(CODES.disk_short.code);
 				sendRaftError(exchange, CODES.disk_short.code);

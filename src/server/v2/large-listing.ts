@@ -23,7 +23,7 @@ export interface ListingPorts {
 }
 
 export interface OpenListing {
-	readonly listing: V2Listing;
+	readonly listing: Pick<V2Listing, 'print'>;
 	/** True if the store was replaced, which invalidates the view. The listing must be opened again. */
 	readonly isLost: boolean;
 	/** Sends the headers for a body of `bytes` bytes. */
@@ -34,10 +34,8 @@ export interface OpenListing {
 	release(): void;
 }
 
-/** Smaller listings are served in one step. */
-export const LISTING_CHARACTERS_AT_ONCE = 128 * 2 ** 10;
-/** A piece takes one or two milliseconds to read and print. */
-export const LISTING_PIECE_CHARACTERS = 32 * 2 ** 10;
+/** A piece takes about a millisecond to print. A listing of one piece is served in one step. */
+export const LISTING_PIECE_BYTES = 128 * 2 ** 10;
 /** Bytes written per time slice. Writing 128 KiB can take the kernel up to a millisecond. */
 const WRITTEN_BYTES = 32 * 2 ** 10;
 /** The v2 store has no revisions to read from later, so a listing must be in memory whole. It may overdraw the pool up to this factor. */
@@ -81,7 +79,7 @@ export class LargeListing implements LongRead {
 			this.#discard();
 			return true;
 		}
-		const piece = this.isOver ? null : open.listing.print(LISTING_PIECE_CHARACTERS);
+		const piece = this.isOver ? null : open.listing.print(LISTING_PIECE_BYTES);
 		if (piece !== null && this.#keep(piece)) {
 			return true;
 		}

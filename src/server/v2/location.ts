@@ -11,7 +11,13 @@ export type Location =
 
 type Unescaped = { readonly ok: true; readonly text: string } | { readonly ok: false; readonly cause: string };
 
-const ESCAPE = /%([0-9a-fA-F]{2})?/g;
+const ESCAPE = /%/;
+const ESCAPE_OR_PLUS = /[%+]/;
+const PERCENT = 0x25;
+const PLUS = 0x2b;
+const SPACE = 0x20;
+/** NaN for a byte that is no digit. */
+const HEX_DIGITS = Array.from({ length: 256 }, (_, byte) => Number.parseInt(String.fromCharCode(byte), 16));
 
 /** `target` is the request target as node:http provides it, with one character per byte. */
 export function locate(target: string): Location {
@@ -33,6 +39,9 @@ export function locate(target: string): Location {
 
 /** Go's cleanPath: resolves empty, "." and ".." components, and keeps a trailing slash. Node's path.normalize can take quadratic time. */
 function cleanPath(path: string): string {
+	if (path.startsWith('/') && !path.includes('//') && !path.includes('/.')) {
+		return path;
+	}
 	const names: string[] = [];
 	for (const name of path.split('/')) {
 		if (name === '..') {
@@ -56,15 +65,29 @@ function escapePath(path: string): string {
 
 /** Percent-decodes like Go's net/url, producing byte strings (JS strings of characters 0 to 255). */
 export function unescapeUrl(text: string, options: { readonly plusIsSpace: boolean }): Unescaped {
-	let bad: string | null = null;
-	const spaced = options.plusIsSpace ? text.replaceAll('+', ' ') : text;
-	const decoded = spaced.replace(ESCAPE, (whole, digits: string | undefined, at: number) => {
-		if (digits === undefined) {
-			bad ??= text.slice(at, at + 3);
-			return whole;
+	if (!(options.plusIsSpace ? ESCAPE_OR_PLUS : ESCAPE).test(text)) {
+		return { ok: true, text };
+	}
+	// The bytes are decoded in place.
+	const bytes = Buffer.from(text, 'latin1');
+	let length = 0;
+	for (let at = 0; at < bytes.length; at++) {
+		let byte = bytes[at] as number;
+		if (byte === PERCENT) {
+			byte = 16 * hexDigit(bytes[at + 1]) + hexDigit(bytes[at + 2]);
+			if (Number.isNaN(byte)) {
+				// JSON approximates Go's %q for these strings of at most three bytes.
+				return { ok: false, cause: `invalid URL escape ${JSON.stringify(text.slice(at, at + 3))}` };
+			}
+			at += 2;
+		} else if (byte === PLUS && options.plusIsSpace) {
+			byte = SPACE;
 		}
-		return String.fromCharCode(Number.parseInt(digits, 16));
-	});
-	// JSON approximates Go's %q for these strings of at most three bytes.
-	return bad === null ? { ok: true, text: decoded } : { ok: false, cause: `invalid URL escape ${JSON.stringify(bad)}` };
+		bytes[length++] = byte;
+	}
+	return { ok: true, text: bytes.toString('latin1', 0, length) };
+}
+
+function hexDigit(byte = 0): number {
+	return HEX_DIGITS[byte] as number;
 }

@@ -117,7 +117,7 @@ const NANOSECONDS_PER_SECOND = 1_000_000_000n;
 const NANOSECONDS_PER_MILLISECOND = 1_000_000n;
 
 /** `path` is a byte string (JS characters 0 to 255). `now` is Unix time in milliseconds. */
-export function toMutation(method: string, path: string, parameters: Parameters, now: number): V2Request {
+export function toMutation(method: string, path: string, parameters: Parameters, now: number, user: Uint8Array): V2Request {
 	return {
 		operation: operationOf(method, { compares: parameters.prevIndex !== 0n || parameters.prevValue !== '', prevExist: parameters.prevExist }),
 		path: Buffer.from(path, 'latin1'),
@@ -130,6 +130,7 @@ export function toMutation(method: string, path: string, parameters: Parameters,
 		quiet: parameters.noValueOnSuccess && method !== 'DELETE',
 		refresh: parameters.refresh,
 		now,
+		user,
 		expiration: method === 'PUT' || method === 'POST' ? expirationOf(parameters.ttl, now) : 0,
 	};
 }

@@ -2,7 +2,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CODES, codeRow } from '../../base/error-codes.ts';
-import { forCall } from '../../protocol/interfaces/proposal-done.ts';
+import { type ClientCall, forCall } from '../../protocol/interfaces/proposal-done.ts';
 import { V2_ERRORS, type V2ErrorName } from '../../state/v2/errors.ts';
 import { failureJson } from '../../state/v2/event-json.ts';
 import { goJsonString } from '../../state/v2/go-json.ts';
@@ -31,27 +31,32 @@ export function send(response: ServerResponse, status: number, headers: Headers,
 }
 
 /** Sends an encoded result of the v2 store. Errors have no X-Raft-Index or X-Raft-Term header. */
-export function sendTreeResult({ response, clusterId }: ReplyTarget, result: Uint8Array): void {
+export function sendTreeResult(target: ReplyTarget, result: Uint8Array): void {
+	const { response, clusterId } = target;
 	const { status, index, raftIndex, raftTerm, body } = decodeV2Response(result);
-	const raft = status < 400 ? { 'X-Raft-Index': String(raftIndex), 'X-Raft-Term': String(raftTerm) } : null;
-	send(response, status, { 'Content-Type': JSON_TYPE, 'X-Etcd-Cluster-Id': clusterId, 'X-Etcd-Index': String(index), ...raft }, body);
+	if (status >= 400) {
+		send(response, status, { 'Content-Type': JSON_TYPE, 'X-Etcd-Cluster-Id': clusterId, 'X-Etcd-Index': String(index) }, body);
+		return;
+	}
+	auditResponse(response, status, body);
+	response.writeHead(status, headersOf(target, index, { index: raftIndex, term: raftTerm }, body.length)).end(body);
 }
 
 /** Sends the headers of a successful read whose body has `bytes` bytes. */
-export function beginListing(
-	{ response, clusterId }: ReplyTarget,
-	found: { readonly index: number; readonly context: V2Context },
-	bytes: number,
-): void {
-	auditResponse(response, 200);
-	response.writeHead(200, {
+export function beginListing(target: ReplyTarget, found: { readonly index: number; readonly context: V2Context }, bytes: number): void {
+	auditResponse(target.response, 200);
+	target.response.writeHead(200, headersOf(target, found.index, found.context, bytes));
+}
+
+function headersOf({ clusterId }: ReplyTarget, index: number, raft: V2Context, bytes: number): Headers {
+	return {
 		'Content-Type': JSON_TYPE,
 		'X-Etcd-Cluster-Id': clusterId,
-		'X-Etcd-Index': String(found.index),
-		'X-Raft-Index': String(found.context.index),
-		'X-Raft-Term': String(found.context.term),
+		'X-Etcd-Index': String(index),
+		'X-Raft-Index': String(raft.index),
+		'X-Raft-Term': String(raft.term),
 		'Content-Length': String(bytes),
-	});
+	};
 }
 
 export interface KeyError {
@@ -107,13 +112,24 @@ export function refuseMessage(target: ReplyTarget & { readonly request: Incoming
 	}
 }
 
-/** Links a proposal's callback to an HTTP request. The socket is checked too, because a pipelined response is not destroyed with its connection. */
+/** The socket is checked too, because a pipelined response is not destroyed with its connection. */
+export function isAbandoned(response: ServerResponse): boolean {
+	return response.destroyed || response.req.socket.destroyed;
+}
+
+class HttpCall implements ClientCall {
+	readonly #response: ServerResponse;
+
+	constructor(response: ServerResponse) {
+		this.#response = response;
+	}
+
+	get isOver(): boolean {
+		return isAbandoned(this.#response);
+	}
+}
+
+/** Links a proposal's callback to an HTTP request. */
 export function forResponse<Done extends object>(response: ServerResponse, done: Done): Done {
-	const { socket } = response.req;
-	const call = {
-		get isOver(): boolean {
-			return response.destroyed || socket.destroyed;
-		},
-	};
-	return forCall(call, done);
+	return forCall(new HttpCall(response), done);
 }

@@ -17,7 +17,7 @@ import type { MemberChanges } from '../members/member-changes.ts';
 import { auditedRoutes, auditResponse } from './audit-trail.ts';
 import { handleAuth } from './auth/auth-route.ts';
 import { type Requirement, V2Authorizer, type V2AuthorizerOptions, type V2AuthorizerPorts, type V2Passwords } from './auth/authorizer.ts';
-import { readClusterId } from './cluster-view.ts';
+import { clusterIdOf } from './cluster-view.ts';
 import { discoveryServiceRoute } from './discovery-service.ts';
 import { handleKeys, type V2Options } from './keys.ts';
 import { locate } from './location.ts';
@@ -110,7 +110,7 @@ function gatedHandle(worker: ApiWorker, authorizer: V2Authorizer, handle: HttpRo
 			return;
 		}
 		authorizer.admit(request, response, requirementOf(request), (admission) => {
-			const target = { request, response, clusterId: worker.reader.read(readClusterId) };
+			const target = { request, response, clusterId: clusterIdOf(worker) };
 			if (admission.ok) {
 				handle(request, response);
 			} else if (NUMBERED.test(pathOf(request.url ?? '/'))) {
@@ -149,7 +149,8 @@ export function handleV2(request: IncomingMessage, response: ServerResponse, por
 	} else if (location.kind === 'redirect') {
 		redirect(request, response, location.to);
 	} else if (isBelow(location.path, KEYS)) {
-		handleKeys({ request, response, worker, authorizer, options, path: location.path.slice(KEYS.length), query: location.query });
+		const path = location.path.slice(KEYS.length);
+		handleKeys({ request, response, worker, authorizer, options, path, query: location.query, clusterId: clusterIdOf(worker) });
 	} else if (isBelow(location.path, MEMBERS)) {
 		handleMembers({ request, response, worker, authorizer, changes, subpath: location.path.slice(MEMBERS.length).replace(/^\//, '') });
 	} else if (isBelow(location.path, AUTH)) {

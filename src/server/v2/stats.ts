@@ -61,7 +61,7 @@ function handleStats(request: IncomingMessage, response: ServerResponse, ports: 
 const HANDLERS: ReadonlyMap<string, (response: ServerResponse, ports: V2StatsPorts) => void> = new Map([
 	['self', serveSelf],
 	['leader', serveLeader],
-	['store', serveStore],
+	['store', (response, ports) => ports.worker.v2Watches.awaitWrites(() => serveStore(response, ports))],
 ]);
 
 function serveSelf(response: ServerResponse, { worker, fetchPeerStats, startedAt, leaderMilliseconds }: V2StatsPorts): void {

@@ -19,9 +19,10 @@ export interface WatchExchange extends ReplyTarget {
 	/** The decoded path below /v2/keys, with one character per byte (latin1). */
 	readonly path: string;
 	readonly parameters: Pick<Parameters, 'recursive' | 'stream' | 'waitIndex'>;
-	/** Returns false if the caller has lost its permission. */
-	readonly mayDeliver: (event: V2WatchEvent) => boolean;
 }
+
+/** Returns false if the caller has lost its permission. */
+type MayDeliver = (event: V2WatchEvent) => boolean;
 
 const NEWLINE = 0x0a;
 /** Shared by all watches on this thread. */
@@ -30,10 +31,15 @@ const longPolls = new LongPollResponder();
 /** Writes an event in one of the body formats. Returns false to signal backpressure. */
 type Body = (event: V2WatchEvent) => boolean;
 
-export function watchKeys(exchange: WatchExchange): void {
+export function watchKeys(exchange: WatchExchange, mayDeliver: MayDeliver): void {
 	const { request, parameters } = exchange;
 	if (!parameters.stream || !wantsEventStream(request)) {
-		open(exchange, { since: parameters.waitIndex, resumes: false }, (response) => jsonBody(response, parameters.stream), 'application/json');
+		open(
+			exchange,
+			{ since: parameters.waitIndex, resumes: false, mayDeliver },
+			(response) => jsonBody(response, parameters.stream),
+			'application/json',
+		);
 		return;
 	}
 	const last = readLastEventId(request);
@@ -42,12 +48,13 @@ export function watchKeys(exchange: WatchExchange): void {
 		return;
 	}
 	const since = last === null ? parameters.waitIndex : last + 1n;
-	open(exchange, { since, resumes: true }, eventBody, 'text/event-stream');
+	open(exchange, { since, resumes: true, mayDeliver }, eventBody, 'text/event-stream');
 }
 
 interface Start {
 	readonly since: bigint;
 	readonly resumes: boolean;
+	readonly mayDeliver: MayDeliver;
 }
 
 function open(exchange: WatchExchange, start: Start, makeBody: (response: ServerResponse) => Body, contentType: string): void {
@@ -55,10 +62,10 @@ function open(exchange: WatchExchange, start: Start, makeBody: (response: Server
 	let body: Body | null = null;
 	const path = Buffer.from(exchange.path.replace(/\/+$/, ''), 'latin1');
 	const opened = worker.v2Watches.open(
-		{ path, recursive: parameters.recursive, stream: parameters.stream, ...start },
+		{ path, recursive: parameters.recursive, stream: parameters.stream, since: start.since, resumes: start.resumes },
 		{
 			event: (event) => {
-				if (exchange.mayDeliver(event)) {
+				if (start.mayDeliver(event)) {
 					return body?.(event) ?? true;
 				}
 				// The client retries, and then receives the refusal.

@@ -10,7 +10,6 @@ import { type ReplyTarget, send, sendRaftError } from './reply.ts';
 export interface Routed extends ReplyTarget {
 	readonly request: IncomingMessage;
 	readonly worker: ApiWorker;
-	readonly routing: WriteRouting;
 }
 
 /**
@@ -18,10 +17,10 @@ export interface Routed extends ReplyTarget {
  * returns false. Requests with an Origin header are never redirected, because browsers may refuse a cross-origin redirect.
  * During an election, it also returns false, and calls `retry` once the new leader is known.
  */
-export function acceptOrRedirect({ worker, request, response, clusterId, routing }: Routed, retry: () => void): boolean {
+export function acceptOrRedirect({ worker, request, response, clusterId }: Routed, routing: () => WriteRouting, retry: () => void): boolean {
 	const { leader } = worker.leaderView;
 	const isHere = leader !== NO_MEMBER && leader === worker.selfSlot;
-	if (routing === 'forward' || isHere || request.headers.origin !== undefined) {
+	if (isHere || routing() === 'forward' || request.headers.origin !== undefined) {
 		return true;
 	}
 	if (leader === NO_MEMBER) {

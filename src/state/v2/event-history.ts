@@ -7,7 +7,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
-import { checkRecord, putRecord } from '../../base/store-record.ts';
+import { checkRecord, newRecord, putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint32, readUint48, uint48Bytes, writeUint32, writeUint48 } from '../../base/uint48.ts';
 import type { NodeInfo, V2Action, V2Event } from './event.ts';
@@ -63,7 +63,7 @@ function encode(event: V2Event): Uint8Array {
 	assert(prevNode === null || prevNode.path.length === node.path.length, 'node and previous node of an event have different paths');
 	const nodeAt = HEAD_BYTES + node.path.length;
 	const prevAt = nodeAt + nodeBytes(node);
-	const bytes = new Uint8Array(prevAt + (prevNode === null ? 0 : nodeBytes(prevNode)));
+	const bytes = newRecord(prevAt + (prevNode === null ? 0 : nodeBytes(prevNode)));
 	bytes[4] = ACTIONS.indexOf(event.action);
 	bytes[5] = flagsOf(event);
 	writeUint48(bytes, 6, event.now);

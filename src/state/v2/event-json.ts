@@ -1,53 +1,63 @@
 /** Formats v2 response bodies exactly as etcd's Go encoder does: same field order, zero values omitted, and a trailing newline. */
 import { V2_ERRORS } from './errors.ts';
 import type { NodeInfo, V2Event, V2Failure } from './event.ts';
-import { goJsonEscape, goJsonString } from './go-json.ts';
+import { type JsonWriter, json } from './go-json.ts';
 import { goTime, ttlSeconds } from './go-time.ts';
 
-/** With `quiet` (noValueOnSuccess), the body contains only the action. */
-export function eventJson(event: V2Event, quiet: boolean): string {
-	if (quiet) {
-		return `{"action":"${event.action}"}\n`;
+/** With `quiet` (noValueOnSuccess), the body contains only the action. `headBytes` is as in JsonWriter.take. */
+export function eventJson(event: V2Event, quiet: boolean, headBytes = 0): Uint8Array {
+	json.ascii('{"action":"').ascii(event.action).ascii('"');
+	if (!quiet) {
+		writeNode(json.ascii(',"node":'), event.node, event.now);
 	}
-	const prevNode = event.prevNode === null ? '' : `,"prevNode":${nodeJson(event.prevNode, event.now)}`;
-	return `{"action":"${event.action}","node":${nodeJson(event.node, event.now)}${prevNode}}\n`;
+	if (!quiet && event.prevNode !== null) {
+		writeNode(json.ascii(',"prevNode":'), event.prevNode, event.now);
+	}
+	return json.ascii('}\n').take(headBytes);
 }
 
-export function failureJson(failure: V2Failure): string {
+export function failureJson(failure: V2Failure, headBytes = 0): Uint8Array {
 	const { code, message } = V2_ERRORS[failure.error];
-	const cause = failure.cause.length === 0 ? '' : `,"cause":${goJsonString(failure.cause)}`;
-	return `{"errorCode":${code},"message":"${message}"${cause},"index":${failure.index}}\n`;
-}
-
-function nodeJson(node: NodeInfo, now: number): string {
-	return nodeHead(goJsonEscape(node.path), node, now) + nodeTail(node);
-}
-
-/** Returns the JSON that precedes a node's children: "{" followed by the key, value, dir, expiration and ttl fields. The TTL is as of `now`. */
-export function nodeHead(escapedPath: string, node: NodeInfo, now: number): string {
-	const fields: string[] = [];
-	if (escapedPath !== '') {
-		fields.push(`"key":"${escapedPath}"`);
+	json.ascii(`{"errorCode":${code},"message":"${message}"`);
+	if (failure.cause.length > 0) {
+		json.ascii(',"cause":').string(failure.cause);
 	}
+	return json.ascii(`,"index":${failure.index}}\n`).take(headBytes);
+}
+
+export function writeNode(out: JsonWriter, node: NodeInfo, now: number): void {
+	writeNodeHead(out, node, now);
+	writeNodeTail(out, node);
+}
+
+/** Writes the JSON that precedes a node's children: "{" followed by the key, value, dir, expiration and ttl fields. The TTL is as of `now`. */
+export function writeNodeHead(out: JsonWriter, node: NodeInfo, now: number): void {
+	// Only the root has no path.
+	if (node.path.length === 0) {
+		out.ascii('{"dir":true');
+		return;
+	}
+	out.ascii('{"key":').string(node.path);
 	if (node.value !== null) {
-		fields.push(`"value":${goJsonString(node.value)}`);
+		out.ascii(',"value":').string(node.value);
 	}
 	if (node.directory) {
-		fields.push('"dir":true');
+		out.ascii(',"dir":true');
 	}
 	if (node.expiration !== 0) {
 		const seconds = ttlSeconds(node.expiration, now);
-		fields.push(`"expiration":"${goTime(node.expiration)}"`);
-		if (seconds !== 0) {
-			fields.push(`"ttl":${seconds}`);
-		}
+		out.ascii(',"expiration":"').ascii(goTime(node.expiration));
+		out.ascii(seconds === 0 ? '"' : `","ttl":${seconds}`);
 	}
-	return `{${fields.join(',')}`;
 }
 
-/** Returns the JSON that follows a node's children: the indexes (the root has none) and "}". A field from nodeHead always precedes the comma. */
-export function nodeTail(node: NodeInfo): string {
-	const modified = node.modifiedIndex === 0 ? '' : `,"modifiedIndex":${node.modifiedIndex}`;
-	const created = node.createdIndex === 0 ? '' : `,"createdIndex":${node.createdIndex}`;
-	return `${modified}${created}}`;
+/** Writes the JSON that follows a node's children: the indexes (the root has none) and "}". */
+export function writeNodeTail(out: JsonWriter, node: Pick<NodeInfo, 'modifiedIndex' | 'createdIndex'>): void {
+	if (node.modifiedIndex !== 0) {
+		out.ascii(',"modifiedIndex":').unsigned(node.modifiedIndex);
+	}
+	if (node.createdIndex !== 0) {
+		out.ascii(',"createdIndex":').unsigned(node.createdIndex);
+	}
+	out.ascii('}');
 }

@@ -1,62 +1,118 @@
 /**
- * Escapes strings exactly as Go's encoding/json does, because v2 clients compare bodies byte for byte. A Go string can contain arbitrary bytes. Each
- * byte that is not valid UTF-8 becomes the six characters \ufffd. A U+FFFD character in the input is not escaped.
+ * Writes JSON as bytes, and escapes strings exactly as Go's encoding/json does, because v2 clients compare bodies byte for byte. A Go string can
+ * contain arbitrary bytes. Each byte that is not valid UTF-8 becomes the six characters \ufffd. A U+FFFD character in the input is not escaped.
  */
-import { decodeUtf8 } from '../../base/text-encoding.ts';
+import { ByteArena } from '../../base/byte-arena.ts';
+import { largeBytes } from '../../base/large-bytes.ts';
 
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-const BAD_BYTE = '\\ufffd';
+/** The size of the buffer that a writer keeps between results. */
+const KEPT_BYTES = 2 ** 14;
+const ESCAPE_BYTES_MAX = 6;
+const ZERO = 0x30;
+const SHORT_ESCAPES: Readonly<Record<string, string>> = { '"': '\\"', '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' };
+
+/** Marks the bytes that are written unchanged. Unlike JSON.stringify, Go escapes the characters that are special in HTML. */
+const IS_PLAIN = Uint8Array.from({ length: 256 }, (_, byte) => Number(byte >= 0x20 && byte < 0x80 && !'"\\<>&'.includes(String.fromCharCode(byte))));
+
+const arena = new ByteArena(KEPT_BYTES);
+
+export class JsonWriter {
+	readonly #kept = largeBytes(KEPT_BYTES);
+	#bytes = this.#kept;
+	length = 0;
+
+	/** Writes text that needs no escaping. */
+	ascii(text: string): this {
+		const bytes = this.#reserve(text.length);
+		const at = this.length;
+		for (let i = 0; i < text.length; i++) {
+			bytes[at + i] = text.charCodeAt(i);
+		}
+		this.length = at + text.length;
+		return this;
+	}
+
+	/** Writes an integer that is not negative. */
+	unsigned(value: number): this {
+		let digits = 1;
+		for (let bound = 10; bound <= value; bound *= 10) {
+			digits += 1;
+		}
+		const bytes = this.#reserve(digits);
+		for (let at = this.length + digits - 1, left = value; at >= this.length; at--) {
+			const rest = Math.floor(left / 10);
+			bytes[at] = ZERO + (left - 10 * rest);
+			left = rest;
+		}
+		this.length += digits;
+		return this;
+	}
+
+	/** Writes a string in quotes. */
+	string(text: Uint8Array): this {
+		this.ascii('"');
+		for (let at = this.#copyPlain(text, 0); at < text.length; at = this.#copyPlain(text, at)) {
+			at += this.#writeCharacter(text, at);
+		}
+		return this.ascii('"');
+	}
+
+	/** Returns what has been written after `headBytes` bytes that the caller must fill, and empties the writer. */
+	take(headBytes = 0): Uint8Array {
+		const result = arena.takeToFill(headBytes + this.length);
+		result.set(this.#bytes.subarray(0, this.length), headBytes);
+		this.#bytes = this.#kept;
+		this.length = 0;
+		return result;
+	}
+
+	/** Returns the offset of the first byte at or after `from` that is not plain. */
+	#copyPlain(text: Uint8Array, from: number): number {
+		const bytes = this.#reserve(text.length - from + ESCAPE_BYTES_MAX);
+		let to = this.length;
+		let at = from;
+		for (; at < text.length && IS_PLAIN[text[at] as number] === 1; at++) {
+			bytes[to++] = text[at] as number;
+		}
+		this.length = to;
+		return at;
+	}
+
+	/** Returns the number of bytes consumed. The Go version of etcd 3.4 has no short escapes for \b and \f. */
+	#writeCharacter(text: Uint8Array, at: number): number {
+		const first = text[at] as number;
+		const length = characterBytes(text, at);
+		if (length === 0) {
+			this.ascii('\\ufffd');
+		} else if (length === 1) {
+			this.ascii(SHORT_ESCAPES[String.fromCharCode(first)] ?? `\\u${first.toString(16).padStart(4, '0')}`);
+		} else if (first === 0xe2 && text[at + 1] === 0x80 && (text[at + 2] === 0xa8 || text[at + 2] === 0xa9)) {
+			this.ascii(text[at + 2] === 0xa8 ? '\\u2028' : '\\u2029');
+		} else {
+			for (let i = 0; i < length; i++) {
+				this.#bytes[this.length++] = text[at + i] as number;
+			}
+		}
+		return Math.max(1, length);
+	}
+
+	#reserve(more: number): Uint8Array {
+		if (this.length + more > this.#bytes.length) {
+			const grown = largeBytes(2 * (this.length + more));
+			grown.set(this.#bytes.subarray(0, this.length));
+			this.#bytes = grown;
+		}
+		return this.#bytes;
+	}
+}
+
+/** The writer of this thread. A function that uses it must call `take` before it returns. */
+export const json = new JsonWriter();
+
+const decoder = new TextDecoder();
 
 export function goJsonString(bytes: Uint8Array): string {
-	return `"${goJsonEscape(bytes)}"`;
-}
-
-/** Escapes without adding quotes. Parts of a string can be escaped separately if it is split at an ASCII character. */
-export function goJsonEscape(bytes: Uint8Array): string {
-	const text = decodeUtf8(bytes);
-	return text === null ? escapeInvalidUtf8(bytes) : escapeText(text);
-}
-
-// Unlike JSON.stringify, Go escapes these characters. The Go version of etcd 3.4 also writes \b and \f as \u0008 and \u000c.
-const GO_ESCAPES: Readonly<Record<string, string>> = {
-	'\\b': '\\u0008',
-	'\\f': '\\u000c',
-	'<': '\\u003c',
-	'>': '\\u003e',
-	'&': '\\u0026',
-	'\u2028': '\\u2028',
-	'\u2029': '\\u2029',
-};
-
-/** Matches printable ASCII that needs no escaping, as in most names and values. */
-const NEEDS_NO_ESCAPE = /^[ !#-%'-;=?-[\]-~]*$/;
-
-function escapeText(text: string): string {
-	if (NEEDS_NO_ESCAPE.test(text)) {
-		return text;
-	}
-	// An escaped backslash is matched too, so that a "b" after it is left alone.
-	return JSON.stringify(text)
-		.slice(1, -1)
-		.replace(/\\[\\bf]|[<>&\u2028\u2029]/g, (match) => GO_ESCAPES[match] ?? match);
-}
-
-/** Escapes the runs of valid characters between invalid bytes. */
-function escapeInvalidUtf8(bytes: Uint8Array): string {
-	const parts: string[] = [];
-	let start = 0;
-	for (let at = 0; at < bytes.length; ) {
-		const length = characterBytes(bytes, at);
-		if (length === 0) {
-			parts.push(escapeText(decoder.decode(bytes.subarray(start, at))), BAD_BYTE);
-			at++;
-			start = at;
-		} else {
-			at += length;
-		}
-	}
-	parts.push(escapeText(decoder.decode(bytes.subarray(start))));
-	return parts.join('');
+	return decoder.decode(json.string(bytes).take());
 }
 
 /** Returns the length of the well-formed UTF-8 character at `at`, or 0 if there is none. */
@@ -65,21 +121,20 @@ function characterBytes(bytes: Uint8Array, at: number): number {
 	if (first < 0x80) {
 		return 1;
 	}
-	if (first < 0xc2 || first > 0xf4) {
+	const length = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+	if (first < 0xc2 || first > 0xf4 || at + length > bytes.length) {
 		return 0;
 	}
-	const length = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-	return isWellFormed(bytes.subarray(at, at + length), length) ? length : 0;
-}
-
-/** The range of the second byte excludes overlong forms, surrogates and code points above U+10FFFF (RFC 3629, section 4). */
-function isWellFormed(character: Uint8Array, length: number): boolean {
-	if (character.length < length) {
-		return false;
+	// The range of the second byte excludes overlong forms, surrogates and code points above U+10FFFF (RFC 3629, section 4).
+	let lo = first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80;
+	let hi = first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf;
+	for (let i = 1; i < length; i++) {
+		const byte = bytes[at + i] as number;
+		if (byte < lo || byte > hi) {
+			return 0;
+		}
+		lo = 0x80;
+		hi = 0xbf;
 	}
-	const first = character[0] as number;
-	const second = character[1] as number;
-	const lo = first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80;
-	const hi = first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf;
-	return second >= lo && second <= hi && character.subarray(2).every((byte) => byte >= 0x80 && byte <= 0xbf);
+	return length;
 }

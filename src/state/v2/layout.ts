@@ -59,10 +59,10 @@ export function childrenRange(container: number): { readonly lo: Uint8Array; rea
 	return { lo: keyOf(container, none), hi: keyOf(container + 1, none) };
 }
 
-/** Returns a copy of the name in a child's key. For a long name, this is only one chunk. */
+/** Returns a view of the name in a child's key. For a long name, this is only one chunk. */
 export function chunkOf(key: Uint8Array): Uint8Array {
 	const end = isSegmentKey(key) ? key.length - 1 : key.length;
-	return key.slice(CONTAINER_BYTES, end);
+	return key.subarray(CONTAINER_BYTES, end);
 }
 
 export function isSegmentKey(key: Uint8Array): boolean {

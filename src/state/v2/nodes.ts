@@ -164,7 +164,7 @@ function readPage(view: ReadView, container: number, after: Uint8Array | null): 
 	const from = after === null ? lo : concatBytes([after, Uint8Array.of(0)]);
 	view.scan(TREE.v2, from, hi, (key, value) => {
 		const own = copyBytes(key);
-		rows.push({ key: own, node: decodeNode(own, value) });
+		rows.push({ key: own, node: decodeNode(own, copyBytes(value)) });
 		bytes += value.length;
 		isLast = rows.length < PAGE_RECORDS && bytes < PAGE_VALUE_BYTES;
 		return isLast;

@@ -8,7 +8,7 @@ export type Name = Uint8Array;
 
 const SLASH = 0x2f;
 const UNDERSCORE = 0x5f;
-const SLASH_BYTES = Uint8Array.of(SLASH);
+export const SLASH_BYTES = Uint8Array.of(SLASH);
 
 /** Returns the names of a path from the root down, as views of its bytes. */
 export function splitPath(path: Uint8Array): readonly Name[] {

@@ -1,16 +1,17 @@
 /** Reads the v2 tree for GET and HEAD requests on an API worker. Children are always sorted by name, even if `sorted` is not requested. */
-import type { ReadView } from '../../base/engine.ts';
-import { type NodeInfo, nodeInfoOf, type V2Failure } from './event.ts';
-import { nodeHead, nodeTail } from './event-json.ts';
-import { goJsonEscape } from './go-json.ts';
-import { type Child, childrenOf, readState, refuse, walk } from './nodes.ts';
-import { isHidden, joinPath, splitPath } from './path.ts';
-import { NODE_KIND, type NodeRecord } from './record.ts';
+import { concatBytes, copyBytes } from '../../base/bytes.ts';
+import { type ReadView, skim } from '../../base/engine.ts';
+import { TREE } from '../../base/store-trees.ts';
+import { nodeInfoOf, type V2Failure } from './event.ts';
+import { writeNode, writeNodeHead, writeNodeTail } from './event-json.ts';
+import { json } from './go-json.ts';
+import { childrenRange, chunkOf } from './layout.ts';
+import { readState, refuse, walk } from './nodes.ts';
+import { isHidden, joinPath, SLASH_BYTES, splitPath } from './path.ts';
+import { decodeNode, NODE_KIND, type NodeRecord } from './record.ts';
 
 /** Larger listings are rejected, because a listing is held in memory and sent as one response. */
 export const LISTING_BYTES_MAX = 2 ** 28;
-/** Approximate JSON size of a node, excluding its path and value. */
-const NODE_BYTES = 64;
 
 const TOO_LARGE = new TextEncoder().encode('etcdserver: response is too large');
 
@@ -22,142 +23,133 @@ export interface V2Read {
 	readonly now: number;
 }
 
-/** The opening JSON of a node, plus its closing JSON if `hasTail` is true. If `node` is null, the part only closes a directory. */
-interface ListingPart {
-	/** Text to emit before the node. */
-	readonly before: string;
-	readonly escapedPath: string;
-	readonly node: NodeInfo | null;
-	readonly hasTail: boolean;
+/** A container whose records are being listed: a directory's own, or a segment of a long name in it (layout.ts). */
+interface OpenContainer {
+	readonly node: NodeRecord;
+	/** Shared by a directory and its segments. */
+	readonly directory: { shown: number };
+	/** The length of the path up to the names in this container. */
+	readonly pathBytes: number;
+	/** The keys that remain to be listed. */
+	lo: Uint8Array;
+	readonly hi: Uint8Array;
 }
 
-const encoder = new TextEncoder();
-
 /**
- * Formats a v2 file or directory listing as JSON incrementally, one node at a time. The nodes are either read in advance, or read lazily from a store
- * view that stays open until the listing is complete. server/v2/large-listing.ts sends large ones in short steps.
+ * Writes a file or a directory listing as JSON, straight from the store's records. The view must stay open until the listing is complete.
+ * server/v2/large-listing.ts prints a large one in short steps.
  */
 export class V2Listing {
 	/** The X-Etcd-Index header. */
 	readonly index: number;
-	readonly #parts: Iterator<ListingPart, void, void>;
-	/** The time from which TTLs are computed. */
-	readonly #now: number;
-	#isStarted = false;
-	#isDone = false;
+	readonly #view: ReadView;
+	readonly #read: V2Read;
+	/** The requested node, until it has been printed. */
+	#top: NodeRecord | null;
+	/** An explicit stack, because recursing through a deep tree could overflow the call stack. */
+	readonly #open: OpenContainer[] = [];
+	/** Starts with the path of the node that was printed last, and so with the paths of all open containers. */
+	#path: Uint8Array;
 
-	constructor(index: number, parts: Iterator<ListingPart, void, void>, now: number) {
-		this.index = index;
-		this.#parts = parts;
-		this.#now = now;
+	/** `read.path` must be canonical. */
+	constructor(view: ReadView, read: V2Read, found: { readonly index: number; readonly node: NodeRecord }) {
+		this.index = found.index;
+		this.#view = view;
+		this.#read = read;
+		this.#top = found.node;
+		this.#path = read.path;
 	}
 
-	/** Returns the next chunk of the body, which exceeds `charactersMax` by at most one node. Returns null at the end. */
-	print(charactersMax: number): Uint8Array | null {
-		if (this.#isDone) {
+	/** Returns the whole body, or null if it exceeds about `bytesMax`. The listing cannot be printed afterward. */
+	printWhole(bytesMax: number): Uint8Array | null {
+		const body = (this.#top?.value.length ?? 0) > bytesMax ? null : this.print(bytesMax);
+		return this.#open.length === 0 ? body : null;
+	}
+
+	/** Returns the next piece of the body, which has about `bytesMax` bytes or one larger node. Returns null at the end. */
+	print(bytesMax: number): Uint8Array | null {
+		if (this.#top !== null) {
+			json.ascii('{"action":"get","node":');
+			this.#printNode(this.#read.path, this.#top, true);
+			this.#top = null;
+		} else if (this.#open.length === 0) {
 			return null;
 		}
-		const texts = this.#isStarted ? [] : ['{"action":"get","node":'];
-		this.#isStarted = true;
-		for (let characters = 0; characters < charactersMax && !this.#isDone; ) {
-			const part = this.#parts.next();
-			const text = part.done === true ? '}\n' : this.#textOf(part.value);
-			this.#isDone = part.done === true;
-			characters += text.length;
-			texts.push(text);
+		for (let container = this.#open.at(-1); container !== undefined; container = this.#open.at(-1)) {
+			if (!this.#printContainer(container, bytesMax)) {
+				return json.take();
+			}
 		}
-		return encoder.encode(texts.join(''));
+		return json.ascii('}\n').take();
 	}
 
-	#textOf({ before, escapedPath, node, hasTail }: ListingPart): string {
-		return node === null ? before : before + nodeHead(escapedPath, node, this.#now) + (hasTail ? nodeTail(node) : '');
+	/** Prints until the container ends or another one is opened. Returns false if it stopped because the piece is full. */
+	#printContainer(container: OpenContainer, bytesMax: number): boolean {
+		let hasSpace = true;
+		skim(this.#view, TREE.v2, container.lo, container.hi, (key, record) => {
+			hasSpace = json.length === 0 || json.length + record.length <= bytesMax;
+			if (!hasSpace) {
+				container.lo = copyBytes(key);
+				return false;
+			}
+			this.#printChild(container, chunkOf(key), decodeNode(key, record));
+			if (this.#open.at(-1) !== container) {
+				container.lo = concatBytes([key, Uint8Array.of(0)]);
+				return false;
+			}
+			return true;
+		});
+		if (hasSpace && this.#open.at(-1) === container) {
+			this.#open.pop();
+			if (container.node.kind === NODE_KIND.directory) {
+				writeNodeTail(json.ascii(container.directory.shown > 0 ? ']' : ''), container.node);
+			}
+		}
+		return hasSpace;
+	}
+
+	#printChild({ node: parent, directory, pathBytes }: OpenContainer, chunk: Uint8Array, node: NodeRecord): void {
+		if (parent.kind === NODE_KIND.directory && isHidden(chunk)) {
+			return;
+		}
+		const path = this.#extendPath(pathBytes, chunk);
+		if (node.kind === NODE_KIND.segment) {
+			this.#open.push({ node, directory, pathBytes: path.length, ...childrenRange(node.container) });
+		} else {
+			json.ascii(directory.shown === 0 ? ',"nodes":[' : ',');
+			directory.shown += 1;
+			this.#printNode(path, node, this.#read.recursive);
+		}
+	}
+
+	#printNode(path: Uint8Array, node: NodeRecord, listsChildren: boolean): void {
+		if (node.kind === NODE_KIND.directory && listsChildren) {
+			writeNodeHead(json, nodeInfoOf(path, node), this.#read.now);
+			const pathBytes = this.#extendPath(path.length, SLASH_BYTES).length;
+			this.#open.push({ node, directory: { shown: 0 }, pathBytes, ...childrenRange(node.container) });
+		} else {
+			writeNode(json, nodeInfoOf(path, node), this.#read.now);
+		}
+	}
+
+	/** Returns the first `keptBytes` of the current path followed by `more`. The result is valid until the next call. */
+	#extendPath(keptBytes: number, more: Uint8Array): Uint8Array {
+		const length = keptBytes + more.length;
+		if (length > this.#path.length) {
+			this.#path = concatBytes([this.#path, new Uint8Array(length)]);
+		}
+		this.#path.set(more, keptBytes);
+		return this.#path.subarray(0, length);
 	}
 }
 
-/** Reads the whole listing into memory. Stops and returns 'larger' as soon as its estimated size exceeds `bytesMax`. */
-export function openV2(view: ReadView, read: V2Read, bytesMax: number): V2Listing | V2Failure | 'larger' {
-	const found = find(view, read);
-	if ('ok' in found) {
-		return found;
-	}
-	const { index, top } = found;
-	const parts: ListingPart[] = [];
-	let bytes = 0;
-	for (const part of readParts(view, top)) {
-		parts.push(part);
-		bytes += bytesOf(part);
-		if (bytes > Math.min(bytesMax, LISTING_BYTES_MAX)) {
-			return bytesMax < LISTING_BYTES_MAX ? 'larger' : tooLarge(index);
-		}
-	}
-	return new V2Listing(index, parts.values(), read.now);
-}
-
-/** Like openV2, but reads lazily during formatting. The caller must keep the view open until the end and enforce LISTING_BYTES_MAX. */
-export function openLargeV2(view: ReadView, read: V2Read): V2Listing | V2Failure {
-	const found = find(view, read);
-	return 'ok' in found ? found : new V2Listing(found.index, readParts(view, found.top), read.now);
+export function openV2(view: ReadView, { path, recursive, now }: V2Read): V2Listing | V2Failure {
+	const { index } = readState(view);
+	const names = splitPath(path);
+	const found = walk(view, names, index);
+	return found.ok ? new V2Listing(view, { path: joinPath(names), recursive, now }, { index, node: found.node }) : found;
 }
 
 export function tooLarge(index: number): V2Failure {
 	return refuse('raft_internal', TOO_LARGE, index);
-}
-
-interface ListingRoot {
-	readonly path: Uint8Array;
-	readonly node: NodeRecord;
-	readonly recursive: boolean;
-}
-
-function find(view: ReadView, { path, recursive }: V2Read): { readonly index: number; readonly top: ListingRoot } | V2Failure {
-	const { index } = readState(view);
-	const names = splitPath(path);
-	const found = walk(view, names, index);
-	return found.ok ? { index, top: { path: joinPath(names), node: found.node, recursive } } : found;
-}
-
-/** A directory whose children are being read. */
-interface OpenDirectory {
-	readonly escapedPath: string;
-	readonly face: NodeInfo;
-	readonly children: Generator<Child, void, void>;
-	shown: number;
-}
-
-/** Uses an explicit stack, because recursing through a deep tree could overflow the call stack. */
-function* readParts(view: ReadView, top: ListingRoot): Generator<ListingPart, void, void> {
-	const escapedPath = goJsonEscape(top.path);
-	const face = nodeInfoOf(top.path, top.node);
-	const isFile = top.node.kind === NODE_KIND.file;
-	yield { before: '', escapedPath, node: face, hasTail: isFile };
-	const open: OpenDirectory[] = isFile ? [] : [{ escapedPath, face, children: childrenOf(view, top.node), shown: 0 }];
-	for (let current = open.at(-1); current !== undefined; current = open.at(-1)) {
-		const child = current.children.next();
-		if (child.done) {
-			yield endOf(current);
-			open.pop();
-		} else if (!isHidden(child.value.name)) {
-			const part = partOf(current, child.value, top.recursive);
-			yield part;
-			if (part.node !== null && !part.hasTail) {
-				open.push({ escapedPath: part.escapedPath, face: part.node, children: childrenOf(view, child.value.node), shown: 0 });
-			}
-		}
-	}
-}
-
-function partOf(parent: OpenDirectory, { name, node }: Child, isRecursive: boolean): ListingPart {
-	const before = parent.shown === 0 ? ',"nodes":[' : ',';
-	parent.shown++;
-	const hasTail = node.kind !== NODE_KIND.directory || !isRecursive;
-	// Formatting uses only the escaped path, so do not build each child's full byte path.
-	return { before, escapedPath: `${parent.escapedPath}/${goJsonEscape(name)}`, node: nodeInfoOf(name, node), hasTail };
-}
-
-function endOf({ shown, face }: OpenDirectory): ListingPart {
-	return { before: `${shown > 0 ? ']' : ''}${nodeTail(face)}`, escapedPath: '', node: null, hasTail: false };
-}
-
-function bytesOf({ escapedPath, node }: ListingPart): number {
-	return NODE_BYTES + escapedPath.length + (node?.value?.length ?? 0);
 }

@@ -1,4 +1,4 @@
-import { checkRecord } from '../../base/store-record.ts';
+import { checkRecord, newRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint48, UINT48_BYTES, writeUint48 } from '../../base/uint48.ts';
 
@@ -31,7 +31,7 @@ const STATE_BYTES = 16;
 export function encodeNode(node: NodeRecord): Uint8Array {
 	const expires = node.expiration !== 0;
 	const valueAt = NODE_BYTES + (expires ? UINT48_BYTES : 0);
-	const bytes = new Uint8Array(valueAt + node.value.length);
+	const bytes = newRecord(valueAt + node.value.length);
 	bytes[4] = node.kind;
 	writeUint48(bytes, 5, node.createdIndex);
 	writeUint48(bytes, 11, node.modifiedIndex);
@@ -44,7 +44,7 @@ export function encodeNode(node: NodeRecord): Uint8Array {
 	return bytes;
 }
 
-/** The returned value is a copy. */
+/** The node's value is a view of `bytes`. */
 export function decodeNode(key: Uint8Array, bytes: Uint8Array): NodeRecord {
 	checkRecord(TREE.v2, key, bytes, NODE_BYTES);
 	const expiration = readUint48(bytes, 17);
@@ -56,7 +56,7 @@ export function decodeNode(key: Uint8Array, bytes: Uint8Array): NodeRecord {
 		expiration,
 		expirationIndex: expiration === 0 ? 0 : readUint48(bytes, NODE_BYTES),
 		container: readUint48(bytes, 23),
-		value: Uint8Array.prototype.slice.call(bytes, valueAt),
+		value: bytes.subarray(valueAt),
 	};
 }
 

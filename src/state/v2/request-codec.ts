@@ -7,6 +7,7 @@
  * replayed log. That format has no `now` field, because 0.1.0 did not support TTLs.
  */
 import { assert } from '../../base/assert.ts';
+import { ByteArena } from '../../base/byte-arena.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { V2_AUTH_NAME_BYTES_MAX } from '../../base/limits.ts';
 import { readUint48, UINT48_BYTES, writeUint48 } from '../../base/uint48.ts';
@@ -41,7 +42,7 @@ export interface V2Request {
 	readonly now: number;
 	/** Unix time in milliseconds, or 0 for a permanent node. */
 	readonly expiration: number;
-	/** The authenticated user. Absent for a guest; while auth is disabled, every caller is a guest. */
+	/** The authenticated user. Absent or empty for a guest; while auth is disabled, every caller is a guest. */
 	readonly user?: Uint8Array;
 	/** True if the request was imported from etcd's WAL. */
 	readonly isFromEtcd?: boolean;
@@ -66,6 +67,7 @@ const FLAG = { directory: 1, recursive: 2, quiet: 4, refresh: 8, user: 16, isFro
 const FLAGS_KNOWN = 127;
 const USER_LENGTH_BYTES = 2;
 const OPERATIONS: ReadonlySet<number> = new Set(Object.values(V2_OPERATION));
+const arena = new ByteArena(2 ** 13);
 
 export function encodeV2Request(request: V2Request): Uint8Array {
 	assert(request.prevIndex >= 0n && request.prevIndex < 2n ** 64n, () => `prevIndex ${request.prevIndex} is not a uint64`);
@@ -74,8 +76,8 @@ export function encodeV2Request(request: V2Request): Uint8Array {
 	const pathAt = HEADER_BYTES + (user.length === 0 ? 0 : USER_LENGTH_BYTES + user.length);
 	const prevValueAt = pathAt + request.path.length;
 	const valueAt = prevValueAt + request.prevValue.length;
-	const bytes = new Uint8Array(valueAt + request.value.length);
-	const view = new DataView(bytes.buffer);
+	const bytes = arena.takeToFill(valueAt + request.value.length);
+	const view = new DataView(bytes.buffer, bytes.byteOffset);
 	bytes[0] = VERSION;
 	bytes[1] = request.operation;
 	bytes[2] = flagsOf(request);

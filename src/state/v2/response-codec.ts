@@ -4,6 +4,7 @@
  *   status u16 | v2 index u48 | raft index u48 | raft term u48 | JSON body
  */
 import { assert } from '../../base/assert.ts';
+import { concatBytes } from '../../base/bytes.ts';
 import { readUint48, writeUint48 } from '../../base/uint48.ts';
 import { V2_ERRORS } from './errors.ts';
 import { isCreation, type V2Event, type V2Failure } from './event.ts';
@@ -24,26 +25,34 @@ export interface V2Response {
 	readonly body: Uint8Array;
 }
 
+interface Header {
+	readonly status: number;
+	readonly index: number;
+	readonly context: V2Context;
+}
+
 const HEADER_BYTES = 20;
 const encoder = new TextEncoder();
 
 export function encodeEvent(event: V2Event, quiet: boolean, context: V2Context): Uint8Array {
-	return encodeResponse({ status: isCreation(event) ? 201 : 200, index: event.index, context, json: eventJson(event, quiet) });
+	return withHeader(eventJson(event, quiet, HEADER_BYTES), { status: isCreation(event) ? 201 : 200, index: event.index, context });
 }
 
 export function encodeFailure(failure: V2Failure, context: V2Context): Uint8Array {
-	return encodeResponse({ status: V2_ERRORS[failure.error].status, index: failure.index, context, json: failureJson(failure) });
+	return withHeader(failureJson(failure, HEADER_BYTES), { status: V2_ERRORS[failure.error].status, index: failure.index, context });
 }
 
-export function encodeResponse(response: { status: number; index: number; context: V2Context; json: string }): Uint8Array {
-	assert(response.status >= 200 && response.status < 600, () => `invalid HTTP status ${response.status}`);
-	const body = encoder.encode(response.json);
-	const bytes = new Uint8Array(HEADER_BYTES + body.length);
-	new DataView(bytes.buffer).setUint16(0, response.status);
-	writeUint48(bytes, 2, response.index);
-	writeUint48(bytes, 8, response.context.index);
-	writeUint48(bytes, 14, response.context.term);
-	bytes.set(body, HEADER_BYTES);
+export function encodeResponse(response: Header & { readonly json: string }): Uint8Array {
+	return withHeader(concatBytes([new Uint8Array(HEADER_BYTES), encoder.encode(response.json)]), response);
+}
+
+function withHeader(bytes: Uint8Array, { status, index, context }: Header): Uint8Array {
+	assert(status >= 200 && status < 600, () => `invalid HTTP status ${status}`);
+	bytes[0] = status >>> 8;
+	bytes[1] = status;
+	writeUint48(bytes, 2, index);
+	writeUint48(bytes, 8, context.index);
+	writeUint48(bytes, 14, context.term);
 	return bytes;
 }
 
@@ -51,7 +60,7 @@ export function encodeResponse(response: { status: number; index: number; contex
 export function decodeV2Response(bytes: Uint8Array): V2Response {
 	assert(bytes.length >= HEADER_BYTES, () => `v2 response of ${bytes.length} bytes is shorter than its header`);
 	return {
-		status: new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getUint16(0),
+		status: ((bytes[0] as number) << 8) | (bytes[1] as number),
 		index: readUint48(bytes, 2),
 		raftIndex: readUint48(bytes, 8),
 		raftTerm: readUint48(bytes, 14),

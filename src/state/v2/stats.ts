@@ -5,7 +5,7 @@
  *   crc u32 | a counter u48 for each of V2_COUNTERS
  */
 import type { ReadView, WriteView } from '../../base/engine.ts';
-import { CRC_BYTES, getRecord, putRecord } from '../../base/store-record.ts';
+import { CRC_BYTES, getRecord, newRecord, putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint48, UINT48_BYTES, writeUint48 } from '../../base/uint48.ts';
 import type { V2Result } from './event.ts';
@@ -73,7 +73,9 @@ function count(view: WriteView, name: V2Counter, more: number): void {
 /** Returns a writable copy. */
 function read(view: ReadView): Uint8Array {
 	const bytes = getRecord(view, TREE.v2, STATS_KEY, STATS_BYTES);
-	return bytes === null ? new Uint8Array(STATS_BYTES) : Uint8Array.from(bytes);
+	const copy = newRecord(bytes?.length ?? STATS_BYTES);
+	copy.set(bytes ?? []);
+	return copy;
 }
 
 function offsetOf(counter: number): number {

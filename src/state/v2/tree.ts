@@ -56,6 +56,7 @@ class Mutation {
 	readonly #view: WriteView;
 	readonly #request: V2Request;
 	readonly #names: readonly Name[];
+	readonly #path: Uint8Array;
 	/** The v2 index before this mutation (#index), and after it if it succeeds (#next). */
 	readonly #index: number;
 	readonly #next: number;
@@ -66,6 +67,7 @@ class Mutation {
 		this.#view = view;
 		this.#request = request;
 		this.#names = splitPath(request.path);
+		this.#path = joinPath(this.#names);
 		this.isRoot = this.#names.length === 0;
 		this.#index = state.index;
 		this.#next = state.index + 1;
@@ -81,13 +83,13 @@ class Mutation {
 			return this.#request.refresh ? found : this.#add('set', this.#names);
 		}
 		if (found.node.kind === NODE_KIND.directory) {
-			return this.#refuse('not_a_file', joinPath(this.#names));
+			return this.#refuse('not_a_file', this.#path);
 		}
 		// A set creates a new node with a new createdIndex, and discards the old TTL. With dir=true, a directory replaces the file.
 		const node = this.#newNode(this.#newValue(found.node));
 		dropDeadline(this.#view, found.node);
 		this.#put(found.parent, node);
-		return this.#done('set', nodeInfoOf(joinPath(this.#names), node), this.#infoOf(found.node));
+		return this.#done('set', nodeInfoOf(this.#path, node), this.#infoOf(found.node));
 	}
 
 	create(names = this.#names): V2Result {
@@ -111,7 +113,7 @@ class Mutation {
 			return this.#rewrite('update', found);
 		}
 		if (this.#request.value.length > 0 || this.#request.filesOnly === true) {
-			return this.#refuse('not_a_file', joinPath(this.#names));
+			return this.#refuse('not_a_file', this.#path);
 		}
 		// An etcd quirk: the event shows the new index, but the directory keeps its old modifiedIndex.
 		dropDeadline(this.#view, found.node);
@@ -134,10 +136,10 @@ class Mutation {
 		const { directory, recursive } = this.#request;
 		if (found.node.kind === NODE_KIND.directory && !recursive) {
 			if (!directory) {
-				return this.#refuse('not_a_file', joinPath(this.#names));
+				return this.#refuse('not_a_file', this.#path);
 			}
 			if (hasChildren(this.#view, found.node)) {
-				return this.#refuse('directory_not_empty', joinPath(this.#names));
+				return this.#refuse('directory_not_empty', this.#path);
 			}
 		}
 		return this.#remove('delete', found);
@@ -155,7 +157,7 @@ class Mutation {
 			return found;
 		}
 		if (found.node.kind === NODE_KIND.directory) {
-			return this.#refuse('not_a_file', joinPath(this.#names));
+			return this.#refuse('not_a_file', this.#path);
 		}
 		const { prevValue, prevIndex } = this.#request;
 		const causes: Uint8Array[] = [];
@@ -181,7 +183,7 @@ class Mutation {
 			assert(parent.kind === NODE_KIND.directory, 'parent is a file, but walk() did not reject the path');
 		}
 		this.#put(parent, node, names);
-		return this.#done(action, nodeInfoOf(joinPath(names), node), null);
+		return this.#done(action, nodeInfoOf(this.#pathOf(names), node), null);
 	}
 
 	#addDirectory(parent: NodeRecord, name: Name): NodeRecord {
@@ -209,7 +211,8 @@ class Mutation {
 		if (this.#request.directory) {
 			return { ...this.#directory(), ...deadline };
 		}
-		return { kind: NODE_KIND.file, createdIndex: this.#next, modifiedIndex: this.#next, container: 0, value, ...deadline };
+		const { expiration, expirationIndex } = deadline;
+		return { kind: NODE_KIND.file, createdIndex: this.#next, modifiedIndex: this.#next, expiration, expirationIndex, container: 0, value };
 	}
 
 	#directory(): NodeRecord {
@@ -234,14 +237,18 @@ class Mutation {
 	}
 
 	#put(parent: NodeRecord, node: NodeRecord, names = this.#names): void {
-		addDeadline(this.#view, node, joinPath(names));
+		addDeadline(this.#view, node, this.#pathOf(names));
 		putChild(this.#view, { parent, name: must(names.at(-1), 'a node name; the root cannot be written'), node }, this.#takeContainer);
+	}
+
+	#pathOf(names: readonly Name[]): Uint8Array {
+		return names === this.#names ? this.#path : joinPath(names);
 	}
 
 	readonly #takeContainer = (): number => this.#nextContainer++;
 
 	#infoOf(node: NodeRecord): NodeInfo {
-		return nodeInfoOf(joinPath(this.#names), node);
+		return nodeInfoOf(this.#path, node);
 	}
 
 	#done(action: V2Action, node: NodeInfo, prevNode: NodeInfo | null): V2Result {

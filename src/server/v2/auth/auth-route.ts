@@ -15,7 +15,7 @@ import { decodeV2Response } from '../../../state/v2/response-codec.ts';
 import { isTooLongToHash } from '../../auth/credentials.ts';
 import { readByteString } from '../../http/body.ts';
 import { allowOnly, sendNotFound } from '../../http/router.ts';
-import { readClusterId } from '../cluster-view.ts';
+import { clusterIdOf } from '../cluster-view.ts';
 import { forResponse, type ReplyTarget, refuseMessage, send, sendMessage } from '../reply.ts';
 import { parseRoleBody, parseUserBody } from './auth-body.ts';
 import type { V2Authorizer, V2Passwords } from './authorizer.ts';
@@ -70,7 +70,7 @@ function admitted(exchange: AuthRequest, methods: readonly string[], needsRoot: 
 	if (!allowOnly(methods, request, response)) {
 		return;
 	}
-	const clusterId = worker.reader.read(readClusterId);
+	const clusterId = clusterIdOf(worker);
 	if (!needsRoot) {
 		work({ ...exchange, clusterId, user: new Uint8Array(0) });
 		return;

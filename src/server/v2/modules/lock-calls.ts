@@ -3,6 +3,7 @@ import { CODES } from '../../../base/error-codes.ts';
 import type { V2Failure } from '../../../state/v2/event.ts';
 import type { V2Response } from '../../../state/v2/response-codec.ts';
 import { sendText } from '../../http/router.ts';
+import type { WriteRouting } from '../auth/authorizer.ts';
 import { forResponse, send, sendKeyError, sendRaftError, TEXT_TYPE } from '../reply.ts';
 import { acceptOrRedirect, type Routed } from '../write-routing.ts';
 import { Acquisition } from './acquisition.ts';
@@ -14,6 +15,7 @@ const NO_TIMEOUT = /^(-[0-9]+)?$/;
 
 /** A request to the lock or leader module, and helpers for its response. Errors are those of etcd 0.4, in the v2 error format. */
 export interface ModuleCall extends Routed {
+	readonly routing: () => WriteRouting;
 	readonly queue: LockQueue;
 	/** The parameters, as byte strings. */
 	readonly values: ReadonlyMap<string, string>;
@@ -32,7 +34,7 @@ export function acquire(call: ModuleCall): void {
 		sendKeyError(call, { error: 'timeout_not_a_number', cause: 'Acquire' });
 	} else if (ttlSeconds === null) {
 		sendKeyError(call, { error: 'ttl_not_a_number', cause: 'Acquire' });
-	} else if (acceptOrRedirect(call, () => acquire(call))) {
+	} else if (acceptOrRedirect(call, call.routing, () => acquire(call))) {
 		const value = Buffer.from(values.get('value') ?? '', 'latin1');
 		const acquisition = new Acquisition(worker, call.queue, { value, ttlSeconds, timeoutSeconds }, (end) => {
 			if (end.kind === 'won') {
@@ -59,7 +61,7 @@ export function renew(call: ModuleCall): void {
 		sendKeyError(call, { error: 'ttl_not_a_number', cause: 'Renew' });
 	} else if (index === '' && value === '') {
 		sendKeyError(call, { error: 'index_or_value_required', cause: 'Renew' });
-	} else if (acceptOrRedirect(call, () => renew(call))) {
+	} else if (acceptOrRedirect(call, call.routing, () => renew(call))) {
 		withEntry(call, { index, value, cause: 'Renew' }, (path) => {
 			if (index !== '' && value !== '') {
 				call.queue.rewrite(path, Buffer.from(value, 'latin1'), ttlSeconds, responderFor(call));
@@ -78,7 +80,7 @@ export function release(call: ModuleCall): void {
 		sendKeyError(call, { error: 'index_or_value_required', cause: 'Release' });
 	} else if (index !== '' && value !== '') {
 		sendKeyError(call, { error: 'index_and_value', cause: 'Release' });
-	} else if (acceptOrRedirect(call, () => release(call))) {
+	} else if (acceptOrRedirect(call, call.routing, () => release(call))) {
 		withEntry(call, { index, value, cause: 'Release' }, (path) => call.queue.leave(path, 0, responderFor(call)));
 	}
 }

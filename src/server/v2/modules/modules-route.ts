@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ApiWorker } from '../../../protocol/interfaces/api-worker.ts';
 import { allowOnly, type HttpRoute, sendNotFound } from '../../http/router.ts';
 import type { V2Authorizer, WriteRouting } from '../auth/authorizer.ts';
-import { readClusterId } from '../cluster-view.ts';
+import { clusterIdOf } from '../cluster-view.ts';
 import { readForm } from '../form.ts';
 import { locate } from '../location.ts';
 import { refuseKeys, sendKeyError } from '../reply.ts';
@@ -47,7 +47,7 @@ function handleModules(request: IncomingMessage, response: ServerResponse, { wor
 	if (!allowOnly([...verbs.keys()], request, response) || verb === undefined) {
 		return;
 	}
-	const clusterId = worker.reader.read(readClusterId);
+	const clusterId = clusterIdOf(worker);
 	const access = { path: directoryOf(name), recursive: true, write: method !== 'GET' };
 	authorizer.screenLargeBody(
 		response,
@@ -62,7 +62,7 @@ function handleModules(request: IncomingMessage, response: ServerResponse, { wor
 		authorizer.admit(request, response, access, (admission) => {
 			if (admission.ok) {
 				const queue = new LockQueue(authorizer.writer(worker), name, admission.user);
-				verb({ request, response, worker, clusterId, routing: authorizer.routing(routing), queue, values: form.values });
+				verb({ request, response, worker, clusterId, routing: () => authorizer.routing(routing), queue, values: form.values });
 			} else {
 				refuseKeys({ response, clusterId }, admission);
 			}

@@ -16,8 +16,13 @@ const NOTHING = new Uint8Array(0);
 class TestWorker {
 	engine = new MemoryEngine(STORE_TREE_NAMES);
 	wakes = 0;
+	applied = 0;
+	readonly store = { reader: { read: (work) => this.engine.read(work) }, visible: 0 };
+	/** The requests for an LMDB commit. */
+	readonly waits = [];
 	readonly watches = new WorkerV2Watches({
-		read: (work) => this.engine.read(work),
+		store: this.store,
+		awaitApplied: (done) => this.waits.push(done),
 		wake: () => {
 			this.wakes += 1;
 		},
@@ -33,7 +38,13 @@ class TestWorker {
 				executeV2(view, body, { index: 1, term: 1 });
 			}
 		});
-		this.watches.settled();
+		this.store.visible = ++this.applied;
+		this.watches.settled(this.applied);
+	}
+
+	/** Announces a write whose LMDB commit is pending. */
+	announce(): void {
+		this.watches.settled(++this.applied);
 	}
 
 	/** Runs iterations until no more are scheduled. */
@@ -210,4 +221,49 @@ test('actors: v2 watches: a watch is rejected over the limit, and once the membe
 	worker.watches.endAll();
 	assert.equal(worker.watches.size, 0);
 	assert.deepEqual(worker.watches.open(request, new Listener()), { kind: 'refused', code: CODES.stopped.code });
+});
+
+test('v2: watches: an uncommitted write causes no LMDB commit without a watcher or a read', () => {
+	const worker = new TestWorker();
+	worker.announce();
+	worker.watches.follow();
+	assert.equal(worker.waits.length, 0);
+});
+
+test('v2: watches: a read waits for the LMDB commit only while a v2 write is uncommitted', () => {
+	const worker = new TestWorker();
+	const served = [];
+	worker.set('/a');
+	worker.watches.awaitWrites(() => served.push('before'));
+	worker.announce();
+	worker.watches.awaitWrites(() => served.push('after'));
+	assert.deepEqual([served, worker.waits.length], [['before'], 1]);
+});
+
+test('v2: watches: a watcher that opens after an uncommitted write requests its LMDB commit', () => {
+	const worker = new TestWorker();
+	worker.announce();
+	worker.open('/a');
+	assert.equal(worker.waits.length, 1);
+});
+
+test('v2: watches: a write during the wait for an LMDB commit gets a commit of its own', () => {
+	const worker = new TestWorker();
+	worker.open('/a');
+	worker.announce();
+	worker.announce();
+	worker.store.visible = 1;
+	worker.waits.shift()(CODES.ok.code);
+	assert.equal(worker.waits.length, 1);
+});
+
+test('v2: watches: a refused wait for an LMDB commit is repeated at the next tick, and not before', () => {
+	const worker = new TestWorker();
+	worker.open('/a');
+	worker.announce();
+	worker.waits.shift()(CODES.too_many_requests.code);
+	worker.runUntilIdle();
+	const before = worker.waits.length;
+	worker.watches.follow();
+	assert.deepEqual([before, worker.waits.length], [0, 1]);
 });

@@ -49,7 +49,11 @@ export function fakeWorker(members: readonly MemberRecord[] = [ALONE]): FakeWork
 	const engine = new MemoryEngine(STORE_TREE_NAMES);
 	engine.write((view) => bootstrap(view, { clusterId: 'cdf818194e3a8c32', members }, toIndex(1)));
 	let index = 4;
-	const v2Watches: WorkerV2Watches = new WorkerV2Watches({ read: (work) => engine.read(work), wake: () => setImmediate(() => v2Watches.flush()) });
+	const v2Watches: WorkerV2Watches = new WorkerV2Watches({
+		store: { reader: engine, visible: Number.POSITIVE_INFINITY },
+		awaitApplied: (done) => done(CODES.ok.code),
+		wake: () => setImmediate(() => v2Watches.flush()),
+	});
 	const worker: FakeWorker = {
 		disk: { roomBytes: null, isShort: false, waitedMilliseconds: 0, isStalled: false },
 		v2Watches,
@@ -92,7 +96,7 @@ export function fakeWorker(members: readonly MemberRecord[] = [ALONE]): FakeWork
 				return;
 			}
 			const result = engine.write((view) => executeV2(view, own, { index, term: 2 }));
-			v2Watches.settled();
+			v2Watches.settled(index);
 			setImmediate(() => v2Watches.flush());
 			done(0, result);
 		},
@@ -136,6 +140,7 @@ export interface Served {
 export function v2Options(maxRequestBytes: number): V2Options {
 	return {
 		maxRequestBytes,
+		isOnlyWorker: true,
 		writeRouting: 'redirect',
 		reads: new ReadCounts(),
 		writes: { ended: () => {} },

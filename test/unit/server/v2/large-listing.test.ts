@@ -2,25 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SharedPool } from '../../../../src/runtime/shared-limits/memory-pool.ts';
 import { ResponseScheduler } from '../../../../src/server/fairness/response-scheduler.ts';
-import { LargeListing, LISTING_CHARACTERS_AT_ONCE, type OpenListing } from '../../../../src/server/v2/large-listing.ts';
-import { V2Listing } from '../../../../src/state/v2/read.ts';
+import { LargeListing, LISTING_PIECE_BYTES, type OpenListing } from '../../../../src/server/v2/large-listing.ts';
 
 const NODES = 3;
 /** One per node, plus the end. */
 const PIECES = NODES + 1;
-const FILE = { directory: false, modifiedIndex: 1, createdIndex: 1, expiration: 0 };
-const text = new TextEncoder();
 
 /** A listing of NODES nodes, each large enough to be a separate piece. */
-function makeListing(): V2Listing {
-	const value = new Uint8Array(LISTING_CHARACTERS_AT_ONCE).fill(0x78);
-	const parts = Array.from({ length: NODES }, (_, i) => ({
-		before: i === 0 ? '' : ',',
-		escapedPath: `/${i}`,
-		node: { ...FILE, path: text.encode(`/${i}`), value },
-		hasTail: true,
-	}));
-	return new V2Listing(1, parts.values(), 0);
+function makeListing(): OpenListing['listing'] {
+	const pieces = [...Array.from({ length: NODES }, () => new Uint8Array(LISTING_PIECE_BYTES)), new Uint8Array(2)];
+	return { print: () => pieces.shift() ?? null };
 }
 
 class Fixture {
@@ -127,14 +118,14 @@ test('v2: large listing: a large value is written in parts, to bound the time pe
 	const fixture = new Fixture();
 	fixture.add('a');
 	fixture.run();
-	assert.equal(fixture.largestWrite, LISTING_CHARACTERS_AT_ONCE / 4);
+	assert.equal(fixture.largestWrite, LISTING_PIECE_BYTES / 4);
 });
 
 test('v2: large listing: the bytes written match the announced length', () => {
 	const fixture = new Fixture();
 	fixture.add('a');
 	fixture.run();
-	assert.ok(fixture.bytes.promised > NODES * LISTING_CHARACTERS_AT_ONCE);
+	assert.ok(fixture.bytes.promised > NODES * LISTING_PIECE_BYTES);
 	assert.equal(fixture.bytes.written, fixture.bytes.promised);
 });
 
@@ -186,8 +177,8 @@ test('v2: large listing: a listing restarts if the store is replaced while it is
 });
 
 for (const [bytesMax, last] of [
-	[LISTING_CHARACTERS_AT_ONCE, 'refused'],
-	[2 * LISTING_CHARACTERS_AT_ONCE, 'ended'],
+	[LISTING_PIECE_BYTES, 'refused'],
+	[2 * LISTING_PIECE_BYTES, 'ended'],
 ] as const) {
 	test(`v2: large listing: with an output pool of ${bytesMax} bytes it is ${last}, and returns its memory`, () => {
 		const fixture = new Fixture();

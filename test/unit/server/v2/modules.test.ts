@@ -1,10 +1,12 @@
 /** The lock and leader modules over real HTTP with a fake API worker: their methods, the wait queue, and how entries leave it. */
+
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
 import { toSlot, toTerm } from '../../../../src/base/brand.ts';
+import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import { modulesRoute } from '../../../../src/server/v2/modules/modules-route.ts';
 import { putMember } from '../../../../src/state/members/storage.ts';
-import { encodeV2Sync, executeV2Sync } from '../../../../src/state/v2/expiry.ts';
+import { encodeV2Sync } from '../../../../src/state/v2/expiry.ts';
 import { childrenOf, walk } from '../../../../src/state/v2/nodes.ts';
 import { splitPath } from '../../../../src/state/v2/path.ts';
 import { eventually } from '../../../support/eventually.ts';
@@ -46,8 +48,8 @@ function untilQueueLength(name: string, count: number): Promise<unknown> {
 
 /** Expires the keys that are due at `cutoff`. */
 function expireAt(cutoff: number): void {
-	worker.reader.write((view) => executeV2Sync(view, encodeV2Sync(cutoff)));
-	worker.v2Watches.settled();
+	worker.propose(COMMAND_KIND.v2_sync, encodeV2Sync(cutoff), () => {});
+	worker.v2Watches.settled(worker.applied);
 	worker.v2Watches.flush();
 }
 

@@ -53,7 +53,7 @@ test('v2: history: every stored event formats to the same JSON as its original r
 	];
 	const events = history.engine.read((view) => readEvents(view, 1, 100));
 	assert.deepEqual(
-		events.map((event) => eventJson(event, false)),
+		events.map((event) => Buffer.from(eventJson(event, false)).toString()),
 		responses,
 	);
 	assert.deepEqual(

@@ -34,7 +34,7 @@ class Expiring {
 	}
 
 	events(from: number): string[] {
-		return this.engine.read((view) => readEvents(view, from, 2_000)).map((event) => eventJson(event, false));
+		return this.engine.read((view) => readEvents(view, from, 2_000)).map((event) => Buffer.from(eventJson(event, false)).toString());
 	}
 }
 

@@ -1,7 +1,7 @@
 /** Tests string escaping against output recorded from Debian's etcd 3.4.23. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { goJsonEscape, goJsonString } from '../../../../src/state/v2/go-json.ts';
+import { goJsonString } from '../../../../src/state/v2/go-json.ts';
 import fc from '../../../support/fast-check.ts';
 
 const text = new TextEncoder();
@@ -34,11 +34,6 @@ test('v2: go-json: text survives a round trip, and arbitrary bytes yield valid J
 	);
 });
 
-test('v2: go-json: escaping a path equals escaping its parts', () => {
-	fc.assert(
-		fc.property(fc.uint8Array(), fc.uint8Array(), (a, b) => {
-			const whole = Uint8Array.of(...a, 0x2f, ...b);
-			assert.equal(goJsonEscape(whole), `${goJsonEscape(a)}/${goJsonEscape(b)}`);
-		}),
-	);
+test('v2: go-json: a string that outgrows the buffer is escaped whole', () => {
+	assert.equal(goJsonString(text.encode('a<\u00e9'.repeat(50_000))), `"${'a\\u003c\u00e9'.repeat(50_000)}"`);
 });

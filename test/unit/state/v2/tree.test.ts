@@ -7,7 +7,7 @@ import { STORE_TREE_NAMES, TREE } from '../../../../src/base/store-trees.ts';
 import { EVENTS_KEPT, readEvents } from '../../../../src/state/v2/event-history.ts';
 import { executeV2 } from '../../../../src/state/v2/execute.ts';
 import { encodeV2Sync, executeV2Sync } from '../../../../src/state/v2/expiry.ts';
-import { openLargeV2, openV2, V2Listing } from '../../../../src/state/v2/read.ts';
+import { openV2, V2Listing } from '../../../../src/state/v2/read.ts';
 import { encodeV2Request, V2_OPERATION, type V2Request } from '../../../../src/state/v2/request-codec.ts';
 import { decodeV2Response, encodeFailure } from '../../../../src/state/v2/response-codec.ts';
 import fc from '../../../support/fast-check.ts';
@@ -36,9 +36,10 @@ class Tree {
 
 	get(path: string | Uint8Array, recursive = false): { status: number; json: string } {
 		const bytes = typeof path === 'string' ? text.encode(path) : path;
-		const found = this.engine.read((view) => openV2(view, { path: bytes, recursive, now: NOW }, Number.POSITIVE_INFINITY));
-		assert(found !== 'larger');
-		return found instanceof V2Listing ? { status: 200, json: printed(found) } : decodeResponse(encodeFailure(found, CONTEXT));
+		return this.engine.read((view) => {
+			const found = openV2(view, { path: bytes, recursive, now: NOW });
+			return found instanceof V2Listing ? { status: 200, json: printed(found) } : decodeResponse(encodeFailure(found, CONTEXT));
+		});
 	}
 
 	/** Expires nodes up to `cutoff` and returns their paths, taken from the events after index `before`. */
@@ -233,9 +234,10 @@ test('v2: tree: reading stops when a listing exceeds the size limit', () => {
 	for (let i = 0; i < 4; i++) {
 		tree.run(v2('set', `/large/${i}`, { value: new Uint8Array(1_000).fill(0x78) }));
 	}
-	const open = (bytesMax: number) => tree.engine.read((view) => openV2(view, { path: text.encode('/large'), recursive: true, now: NOW }, bytesMax));
-	assert.equal(open(3_000), 'larger');
-	assert(open(10_000) instanceof V2Listing);
+	const open = (bytesMax: number) =>
+		tree.engine.read((view) => openV2(view, { path: text.encode('/large'), recursive: true, now: NOW }).printWhole(bytesMax));
+	assert.equal(open(3_000), null);
+	assert(open(10_000) instanceof Uint8Array);
 });
 
 test('v2: tree: a large listing is read lazily and equals the listing read at once', () => {
@@ -245,7 +247,7 @@ test('v2: tree: a large listing is read lazily and equals the listing read at on
 		tree.run(v2('set', `/large/${i % 2}/${i}`, { value: text.encode(`${i}`) }));
 	}
 	const read = { path: text.encode('/large'), recursive: true, now: NOW };
-	const whole = tree.engine.read((view) => openV2(view, read, Number.POSITIVE_INFINITY));
+	const whole = tree.engine.read((view) => openV2(view, read).printWhole(Number.POSITIVE_INFINITY));
 	const view = tree.engine.pin();
 	let records = 0;
 	const counted: ReadView = {
@@ -257,8 +259,8 @@ test('v2: tree: a large listing is read lazily and equals the listing read at on
 				return visit(key, value);
 			}),
 	};
-	const large = openLargeV2(counted, read);
-	assert(whole instanceof V2Listing && large instanceof V2Listing);
+	const large = openV2(counted, read);
+	assert(large instanceof V2Listing);
 	const chunks = [large.print(1)];
 	assert.ok(records < nodes / 2, `${records} records read for the first chunk`);
 	// A concurrent write must not appear in any chunk.
@@ -267,7 +269,7 @@ test('v2: tree: a large listing is read lazily and equals the listing read at on
 		chunks.push(chunk);
 	}
 	view.release();
-	assert.deepEqual(Buffer.concat(chunks.filter((chunk) => chunk !== null)), Buffer.from(whole.print(Number.POSITIVE_INFINITY) ?? []));
+	assert.deepEqual(Buffer.concat(chunks.filter((chunk) => chunk !== null)), Buffer.from(whole));
 });
 
 test("v2: tree: a directory TTL set by etcd is ordered by the directory's modifiedIndex, which is all that etcd's snapshots record", () => {
