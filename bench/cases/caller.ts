@@ -32,24 +32,25 @@ export class Caller {
 		this.#streams = new Client(new URL(clientUrl).host, credentials.createInsecure(), limits);
 	}
 
-	range(fields: object): Promise<void> {
+	/** Like the streaming methods, it returns the bytes of the response. */
+	range(fields: object): Promise<number> {
 		return this.#call('KV/Range', frame(pb.RangeRequest.encode({ ...ALL, ...fields }).finish()));
 	}
 
-	deleteAll(): Promise<void> {
+	deleteAll(): Promise<number> {
 		return this.#call('KV/DeleteRange', frame(pb.DeleteRangeRequest.encode(ALL).finish()));
 	}
 
-	rangeStream(): Promise<void> {
+	rangeStream(): Promise<number> {
 		return this.#download('KV/RangeStream', pb.RangeRequest.encode(ALL).finish());
 	}
 
-	snapshot(): Promise<void> {
+	snapshot(): Promise<number> {
 		return this.#download('Maintenance/Snapshot', new Uint8Array(0));
 	}
 
 	/** Counts the bytes of the response without concatenating them, which would take longer than the server needs to send them. */
-	#call(path: string, request: Uint8Array): Promise<void> {
+	#call(path: string, request: Uint8Array): Promise<number> {
 		return new Promise((resolve, reject) => {
 			const stream = this.#unary.request({ ...HEADERS, ':path': `/etcdserverpb.${path}` });
 			let prefix = Buffer.alloc(0);
@@ -65,7 +66,7 @@ export class Caller {
 			});
 			stream.once('close', () => {
 				if (last['grpc-status'] === '0' && bytes >= PREFIX_BYTES && prefix.readUInt32BE(1) === bytes - PREFIX_BYTES) {
-					resolve();
+					resolve(bytes);
 				} else {
 					reject(new Error(`${path}: ${bytes} bytes, status ${last['grpc-status']}: ${last['grpc-message']}`));
 				}
@@ -74,11 +75,16 @@ export class Caller {
 		});
 	}
 
-	/** Calls a server-streaming method, and discards the responses. */
-	async #download(path: string, request: Uint8Array): Promise<void> {
+	/** Calls a server-streaming method, and counts the bytes of the responses. */
+	async #download(path: string, request: Uint8Array): Promise<number> {
 		const identity = (bytes: Buffer): Buffer => bytes;
 		const stream = this.#streams.makeServerStreamRequest(`/etcdserverpb.${path}`, identity, identity, Buffer.from(request));
-		await once(stream.resume(), 'end');
+		let bytes = 0;
+		stream.on('data', (response: Buffer) => {
+			bytes += response.length;
+		});
+		await once(stream, 'end');
+		return bytes;
 	}
 
 	/** Watches from the first revision until `events` events have arrived. */

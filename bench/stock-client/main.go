@@ -65,6 +65,8 @@ type command struct {
 	Path string `json:"path"`
 	// For route.
 	Routes []route `json:"routes"`
+	// For prepare-job.
+	Job jobSpec `json:"job"`
 }
 
 type driver struct {
@@ -77,6 +79,7 @@ type driver struct {
 	recorder *recorder
 	proxy    *proxy
 	fleet    *fleet
+	jobs     *jobs
 }
 
 // Without this ballast, the live heap is so small that the garbage collector would run constantly, on cores that the
@@ -98,6 +101,7 @@ func main() {
 		d.tls = config
 	}
 	d.recorder = newRecorder(*seed)
+	d.jobs = newJobs(d)
 	commands := make(chan command)
 	go d.readCommands(commands)
 	for c := range commands {
@@ -138,6 +142,8 @@ func (d *driver) execute(c command) any {
 		return d.runKeys(c)
 	case "put-each", "grant-each", "renew-each", "revoke-each":
 		d.runEach(c)
+	case "prepare-job", "run-job", "finish-job":
+		return d.jobs.execute(c)
 	case "list":
 		return d.runLists(c)
 	case "fleet":
