@@ -16,7 +16,8 @@ export const FEATURE_JOBS: Jobs = {
 	'auth-login': stock('login', { count: 2, user: USER }, 'auth'),
 	'auth-put-50': stock('put', { count: 2_000, clients: 50, user: USER }, 'auth'),
 	'auth-get': stock('get', { count: 700, user: USER }, 'auth'),
-	'auth-watch-open': stock('watch-open', { count: 500, user: USER }, 'auth'),
+	// The client logs in again for each new stream.
+	'auth-watch-open': stock('watch-open-shared', { count: 500, user: USER }, 'auth'),
 	'auth-roles': stock('roles', { count: 80, user: 'root' }, 'auth'),
 	'tenants-put': stock('put', { count: 300 }, 'tenants'),
 	'tenants-put-50': stock('put', { count: 2_000, clients: 50 }, 'tenants'),

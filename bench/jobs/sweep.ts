@@ -21,6 +21,9 @@ export interface Sweep {
 	readonly afterJob?: (job: string, target: Target, repeat: () => Promise<unknown>) => Promise<void>;
 }
 
+/** The figures that a regression check compares with the last release. */
+const GUARDED = ['time'] as const;
+
 /** Adds a sample to the report for each run, with the job's name as its step. Returns a line for each job that failed, which has no samples. */
 export async function sweepJobs(report: Report, sweep: Sweep): Promise<readonly string[]> {
 	const failures: string[] = [];
@@ -66,7 +69,7 @@ async function measureJob(report: Report, { name, targets }: { readonly name: st
 	const samples = [];
 	for (let run = 1 - sweep.warmUps; run <= sweep.runs; run++) {
 		for (const target of targets) {
-			samples.push({ step: name, system: target.name, run, ...(await measure(target)) });
+			samples.push({ step: name, system: target.name, run, guarded: GUARDED, ...(await measure(target)) });
 		}
 	}
 	report.samples.push(...samples.filter(({ run }) => run > 0));

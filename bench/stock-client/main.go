@@ -140,7 +140,7 @@ func (d *driver) execute(c command) any {
 		d.fillMix()
 	case "put", "get", "get-serializable", "txn", "renew", "put-or-get":
 		return d.runKeys(c)
-	case "put-each", "grant-each", "renew-each", "revoke-each":
+	case "put-each":
 		d.runEach(c)
 	case "prepare-job", "run-job", "finish-job":
 		return d.jobs.execute(c)
