@@ -28,7 +28,7 @@ export const FEATURE_JOBS: Jobs = {
 	'archive-put-128k': stock('put', { count: 60, valueBytes: 128_000 }, 'archive'),
 	'proxy-put-50': stock('put', { count: 1_200, clients: 50 }, 'proxy'),
 	'proxy-get': stock('get', { count: 400 }, 'proxy'),
-	'proxy-get-serializable': stock('get-serializable', { count: 1_000 }, 'proxy'),
+	'proxy-get-serializable': stock('get-serializable', { count: 500 }, 'proxy'),
 	'proxy-list': stock('list', { count: 15, items: 2_000 }, 'proxy'),
 	'proxy-watch-fan-out': stock('watch-events', { count: 20, items: 500 }, 'proxy'),
 };

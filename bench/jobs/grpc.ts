@@ -25,7 +25,7 @@ export const GRPC_JOBS: Jobs = {
 	'lease-renew': stock('lease-renew', { count: 2_000, clients: 50 }),
 	'lease-renew-stream': stock('lease-renew-stream', { count: 1_500 }),
 	'lease-time-to-live': stock('lease-time-to-live', { count: 700 }),
-	'lease-revoke': stock('lease-revoke', { count: 1_500, clients: 50 }),
+	'lease-revoke': stock('lease-revoke', { count: 400, clients: 50 }),
 	lock: stock('lock', { count: 150 }),
 	'lock-10': stock('lock', { count: 100, clients: 10 }),
 	election: stock('election', { count: 80 }),
