@@ -22,7 +22,7 @@ interface CaseSet {
 export const CASE_SETS: readonly CaseSet[] = [
 	{
 		name: 'jobs',
-		takes: 'a few minutes',
+		takes: 'about ten minutes',
 		cases: JOB_NAMES,
 		selector: '--jobs',
 		path: resultPath('jobs'),

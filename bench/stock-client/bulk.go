@@ -1,4 +1,4 @@
-// Bulk operations: one request for each key or lease, and lists of all keys.
+// Bulk operations: one put for each key, and lists of all keys.
 package main
 
 import (
@@ -16,7 +16,7 @@ import (
 
 var anyResponseSize = grpc.MaxCallRecvMsgSize(math.MaxInt32)
 
-// runEach visits c.Keys keys, or the leases with the IDs from 1 to c.Keys. A failed request ends the program.
+// runEach puts each of c.Keys keys once. A failed request ends the program.
 func (d *driver) runEach(c command) {
 	var group sync.WaitGroup
 	for worker := range c.Clients {
@@ -24,17 +24,7 @@ func (d *driver) runEach(c command) {
 			client, random := d.clients[worker%len(d.clients)], rand.New(rand.NewPCG(d.seed, uint64(worker)))
 			for i := worker; i < c.Keys; i += c.Clients {
 				ctx, cancel := context.WithTimeout(context.Background(), seconds(c.Timeout))
-				var err error
-				switch c.Mode {
-				case "put-each":
-					_, err = client.Put(ctx, c.key(i), string(randomText(c.ValueBytes, random)))
-				case "grant-each":
-					_, err = clientv3.RetryLeaseClient(client).LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: int64(i + 1), TTL: 3600})
-				case "renew-each":
-					_, err = client.KeepAliveOnce(ctx, clientv3.LeaseID(i+1))
-				case "revoke-each":
-					_, err = client.Revoke(ctx, clientv3.LeaseID(i+1))
-				}
+				_, err := client.Put(ctx, c.key(i), string(randomText(c.ValueBytes, random)))
 				cancel()
 				check(err)
 			}

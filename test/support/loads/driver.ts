@@ -14,7 +14,7 @@ export type TlsFiles = Readonly<Record<'ca' | 'cert' | 'key', string>>;
 const SOURCE = join(import.meta.dirname, '../../../bench/stock-client');
 
 type KeyMode = 'fill' | 'put' | 'get' | 'get-serializable' | 'txn' | 'renew' | 'put-or-get';
-type BulkMode = 'put-each' | 'grant-each' | 'renew-each' | 'revoke-each' | 'list';
+type BulkMode = 'put-each' | 'list' | 'prepare-job' | 'run-job' | 'finish-job';
 type WatchMode = 'fleet' | 'fleet-puts' | 'shared-stream';
 type MixMode = 'fill-mix' | 'mix' | 'pod-updates';
 type RecordMode = 'route' | 'drain' | 'hold-lease' | 'watch' | 'history';
@@ -46,6 +46,7 @@ export interface Command {
 	readonly updateShare?: number;
 	readonly path?: string;
 	readonly routes?: readonly Route[];
+	readonly job?: object;
 }
 
 /** An open-loop stream of recorded requests, spread evenly over the endpoints. `rate` is in requests per second. */
