@@ -36,7 +36,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          # The compatibility tests build earlier releases from the history.
+          # The compatibility tests build the last release from the history.
           fetch-depth: 0
           persist-credentials: false
       - name: Make root the owner of the checkout, as git requires

@@ -70,7 +70,7 @@ export const COMMAND_KIND = {
 	auth_token_assign: 59,
 	/** Sets the automatically tuned election timeout (members/tuning-record.ts); leader-only. */
 	tune: 23,
-	/** Sets a tenant's limits or removes the tenant (tenants/tenant.ts). Older members may ignore it: see IGNORABLE_FROM. */
+	/** Sets a tenant's limits or removes the tenant (tenants/tenant.ts). */
 	tenant: 80,
 	/** A mutation of the v2 tree. */
 	v2: 32,

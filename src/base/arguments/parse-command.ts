@@ -18,7 +18,9 @@ export interface Parsed<Load = unknown> {
 	readonly argsBeforeDashes: number | null;
 	readonly flags: FlagValues;
 }
-export type ParseResult<Load = unknown> = Parsed<Load> | { readonly kind: 'error'; readonly path: readonly Command<Load>[]; readonly problem: string };
+export type ParseResult<Load = unknown> =
+	| Parsed<Load>
+	| { readonly kind: 'error'; readonly path: readonly Command<Load>[]; readonly problem: string };
 
 export function parse<Load>(root: Command<Load>, argv: readonly string[]): ParseResult<Load> {
 	const { path, remaining } = findCommand(root, argv);

@@ -1,6 +1,6 @@
 /**
- * Defines a tenant: a key prefix, the user or role that uses it, and its limits. Tenants are encoded as JSON in commands and in the store, so that an
- * older release can ignore kinds of limits that were added later. This file neither tracks usage nor enforces the limits.
+ * Defines a tenant: a key prefix, the user or role that uses it, and its limits. Tenants are encoded as JSON in commands and in the store, so that
+ * kinds of limits can be added without a new format. This file neither tracks usage nor enforces the limits.
  */
 import { assert } from '../../base/assert.ts';
 import { encodeJson, isObject, parseObject } from '../../base/json.ts';

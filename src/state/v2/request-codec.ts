@@ -3,8 +3,8 @@
  *
  *   version u8 (2) | operation u8 | flags u8 | prevIndex u64 | now ms u48 | expiration ms u48 | path length u32 | prevValue length u32 | path | prevValue | value
  *
- * If the request has a user, the user name precedes the path: length u16 | user. Format version 1, written by quorate 0.1.0, can still occur in a
- * replayed log. That format has no `now` field, because 0.1.0 did not support TTLs.
+ * If the request has a user, the user name precedes the path: length u16 | user. Format version 1, which has no `now` field, can still occur in a
+ * replayed log.
  */
 import { assert } from '../../base/assert.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';

@@ -1,7 +1,7 @@
 /**
  * Client libraries log in with a password, and hold a watch and a lease while their token becomes invalid. They then start a second watch. Libraries
  * differ in what they recover, so etcd is the control: whatever a library keeps on etcd, it must keep on quorate.
- * CLIENTS selects the libraries, and RELEASE an earlier release of quorate.
+ * CLIENTS selects the libraries, and RELEASE the last release of quorate.
  */
 import assert from 'node:assert/strict';
 import { before, type TestContext, test } from 'node:test';

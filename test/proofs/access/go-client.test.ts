@@ -1,6 +1,6 @@
 /**
  * etcd's Go client is not disturbed by unrelated auth changes, or by a member that cannot join. It retries neither a refused watch nor a failed put.
- * TEST_RTT sets the RTT between the members, SECONDS the duration of the changes, and RELEASE an earlier release of quorate.
+ * TEST_RTT sets the RTT between the members, SECONDS the duration of the changes, and RELEASE the last release of quorate.
  */
 import assert from 'node:assert/strict';
 import { before, type TestContext, test } from 'node:test';

@@ -28,7 +28,7 @@ export function tokenFlags(kind: 'simple' | 'jwt', ttlSeconds: number): Flags {
 	return { 'auth-token': `jwt,sign-method=HS256,priv-key=${key},ttl=${ttlSeconds}s` };
 }
 
-/** With RELEASE, the members m1 to m4 run that earlier release. */
+/** With RELEASE, the members m1 to m4 run that release. */
 export async function releaseOptions(): Promise<Pick<MemberOptions, 'wrap'>> {
 	const release = (process.env['RELEASE'] ?? 'current') as Release;
 	return { wrap: (await Installations.of({ m1: release, m2: release, m3: release, m4: release })).wrap };

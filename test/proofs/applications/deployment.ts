@@ -1,6 +1,6 @@
 /**
  * Three members of quorate or etcd, and the programs that use them. The members have the default timeouts, and require client certificates. SYSTEMS
- * selects the servers, and RELEASE replaces quorate with an earlier release.
+ * selects the servers, and RELEASE replaces quorate with the last release.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
  * Runs etcd's robustness traffic and checkers (the Go program in this folder) against a cluster. Each round starts a new cluster and injects
- * every fault once, in random order. ROBUSTNESS_ROUNDS is the number of rounds for each workload. RELEASE names an earlier release, which one member
+ * every fault once, in random order. ROBUSTNESS_ROUNDS is the number of rounds for each workload. RELEASE names the last release, which one member
  * runs in odd rounds, and two members in even rounds. MEMBERS is 3 or 5.
  */
 import assert from 'node:assert/strict';

@@ -85,8 +85,7 @@ export const DURABILITY: ProveGroup = {
 			release: { minutes: 2.1, placement: 'own' },
 		},
 		'little-space': {
-			shows:
-				'stores of 50 and 500 MB with 30 and 15 MiB free: compactions, deletions that fit and lease expiry finish, also across a kill; a directory on which 0.7.0 keeps exiting starts',
+			shows: 'stores of 50 and 500 MB with 30 and 15 MiB free: compactions, deletions that fit and lease expiry finish, also across a kill',
 			files: ['test/cluster/storage/little-space.test.ts'],
 			environment: { STORE_MEGABYTES: '50,500', FREE_MIB: '30,15', QUORATE_DIST: '1' },
 			inBothPlacements: true,

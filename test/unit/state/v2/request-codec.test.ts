@@ -1,4 +1,4 @@
-/** Tests the log encoding of v2 mutations, in the current format and in that of quorate 0.1.0. */
+/** Tests the log encoding of v2 mutations, in the current format and in version 1. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeV2Request, encodeV2Request, V2_OPERATION, type V2Request } from '../../../../src/state/v2/request-codec.ts';
