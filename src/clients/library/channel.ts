@@ -146,10 +146,15 @@ export class Channel {
 	}
 
 	async *#watched(messages: AsyncIterable<Uint8Array>, connection: Connection, timeoutMs = 0): AsyncGenerator<Uint8Array, void, undefined> {
+		let silentMs = timeoutMs;
 		try {
-			yield* messages;
+			for await (const message of messages) {
+				// A member that has responded is not silent, even if the deadline passes before the stream ends.
+				silentMs = 0;
+				yield message;
+			}
 		} catch (error) {
-			this.#noteFailure(error, connection, timeoutMs);
+			this.#noteFailure(error, connection, silentMs);
 			throw error;
 		}
 	}

@@ -1,5 +1,6 @@
 /** Turns the responses of a watch (resumed-watch.ts) into batches of changes, and its cancellation into an error. */
 
+import { wait } from './backoff.ts';
 import { type Change, changeOf } from './entry.ts';
 import { CompactedError } from './errors.ts';
 import { type ResumeOptions, resumedWatch, type WatchTransport } from './resumed-watch.ts';
@@ -22,6 +23,7 @@ export interface Batch {
 }
 
 const FILTERS = { put: [0], delete: [1] };
+const REFUSED_PAUSE_MILLISECONDS = 500;
 
 /** The first batch is empty and signals that the watch is established. The feed ends when the signal aborts. */
 export async function* feedOf(transport: WatchTransport, options: FeedOptions): AsyncGenerator<Batch, void, undefined> {
@@ -35,16 +37,22 @@ export async function* feedOf(transport: WatchTransport, options: FeedOptions): 
 	}
 }
 
-/** Waits for a change after the caller's read at `revision`. Also resolves if a change may have been missed, so the caller must read again. */
+/**
+ * Waits for a change after the caller's read at `revision`. Also resolves if a change may have been missed, or if the server refuses the watch, so the
+ * caller must read again. That read reports a lost permission.
+ */
 export async function untilChanged(
 	transport: WatchTransport,
-	{ revision, ...options }: Pick<FeedOptions, 'range' | 'without' | 'signal'> & { readonly revision: number },
+	{ revision, signal, ...watched }: Pick<FeedOptions, 'range' | 'without' | 'signal'> & { readonly revision: number },
 ): Promise<void> {
+	const options = { ...watched, signal, from: revision + 1, followsRead: true, previous: false, firstMs: Number.POSITIVE_INFINITY };
 	try {
-		const settings = { from: revision + 1, followsRead: true, previous: false, firstMs: Number.POSITIVE_INFINITY };
-		for await (const { changes } of feedOf(transport, { ...options, ...settings })) {
-			if (changes.length > 0) {
+		for await (const { response, events } of resumedWatch(transport, requestOf(options), options)) {
+			if (events.length > 0) {
 				return;
+			}
+			if (response.canceled && numberOf(response.compact_revision) === 0) {
+				await wait(REFUSED_PAUSE_MILLISECONDS, signal).catch(() => {});
 			}
 		}
 	} catch (error) {

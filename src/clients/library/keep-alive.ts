@@ -16,11 +16,13 @@ export interface LeaseTiming {
 	readonly attemptShare: number;
 }
 
-/** The time that a grant or a renewal has secured. Both durations start at `sent`. */
+/** The time that a grant or a renewal has secured. The durations start at `sent`. */
 export interface Validity {
 	readonly sent: Timestamp;
 	readonly renewMs: number;
 	readonly lostMs: number;
+	/** How long the grant or the renewal took. */
+	readonly tookMs: number;
 }
 
 export type Renewal<Response> =
@@ -28,6 +30,8 @@ export type Renewal<Response> =
 	| { readonly kind: 'failed'; readonly error: unknown; readonly validity: Validity };
 
 const ATTEMPT_MILLISECONDS_MIN = 1_000;
+/** An attempt may take this many times as long as the last successful one, so that a slow link is not taken for a hung member. */
+const ATTEMPT_FACTOR_MIN = 1.5;
 /** A pause between attempts takes at most this fraction of the remaining time, or RETRY_MILLISECONDS if that is longer. */
 const RETRY_SHARE = 1 / 10;
 const RETRY_MILLISECONDS = 100;
@@ -48,7 +52,7 @@ export async function* renewals<Response extends LeaseResponse>(
 			return;
 		}
 		const sent = now();
-		const shareMs = Math.max(ATTEMPT_MILLISECONDS_MIN, remainingMs(validity) * timing.attemptShare);
+		const shareMs = Math.max(ATTEMPT_MILLISECONDS_MIN, ATTEMPT_FACTOR_MIN * validity.tookMs, remainingMs(validity) * timing.attemptShare);
 		try {
 			const response = await renew(Math.min(shareMs, validity.lostMs, TIMER_MILLISECONDS_MAX));
 			if (numberOf(response.TTL) <= 0) {
@@ -66,7 +70,7 @@ export async function* renewals<Response extends LeaseResponse>(
 }
 
 export function validityOf(sent: Timestamp, ttlSeconds: number, { renewAfter, lostAfter }: LeaseTiming): Validity {
-	return { sent, renewMs: ttlSeconds * 1_000 * renewAfter, lostMs: ttlSeconds * 1_000 * lostAfter };
+	return { sent, renewMs: ttlSeconds * 1_000 * renewAfter, lostMs: ttlSeconds * 1_000 * lostAfter, tookMs: since(sent) };
 }
 
 /** The time left until the lease counts as lost. */

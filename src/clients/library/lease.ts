@@ -140,8 +140,8 @@ export async function grant(
 	const [random = 0n] = crypto.getRandomValues(new BigUint64Array(1));
 	const id = (random >> 1n) + 1n;
 	try {
-		const { TTL } = await requests.repeatable('Lease/LeaseGrant', { ID: String(id), TTL: ttlSeconds }, options);
-		return { id, ttlSeconds: numberOf(TTL) };
+		const { ID = id, TTL } = await requests.repeatable('Lease/LeaseGrant', { ID: String(id), TTL: ttlSeconds }, options);
+		return { id: BigInt(String(ID)), ttlSeconds: numberOf(TTL) };
 	} catch (error) {
 		if (error instanceof RpcError && error.message === 'etcdserver: lease already exists') {
 			return { id, ttlSeconds };

@@ -17,7 +17,7 @@ import { etcdserverpb as pb } from '../../../src/protocol/etcdpb/generated/messa
 import { trackChild } from '../../support/cleanup.ts';
 import { AuthClient } from '../../support/clients/auth-client.ts';
 import { RpcError } from '../../support/clients/grpc-client.ts';
-import { quorateCtl } from '../../support/clients/quorate-ctl.ts';
+import { ctlCommand, quorateCtl } from '../../support/clients/quorate-ctl.ts';
 import { delay, eventually } from '../../support/eventually.ts';
 import { fullTest, isFullForm } from '../../support/full-form.ts';
 import { median } from '../../support/median.ts';
@@ -107,6 +107,17 @@ describe('cluster: tenants', () => {
 		for (const each of clients) {
 			each.close();
 		}
+	});
+
+	test("the lease of ctl lock counts toward its user's limit", async () => {
+		const { command, args } = ctlCommand(['lock', '/ann/inner', 'true']);
+		const nested = ['lock', '/ann/outer', '--', 'sh', '-c', 'echo locked; exec "$@"', 'sh', command, ...args];
+		const lockTwice = async () => {
+			const result = await quorateCtl(cluster.members[0].clientUrl, nested, { env: { ETCDCTL_USER: 'ann:ann' } });
+			return result.stdout.includes('locked') && result;
+		};
+		const { stderr } = await eventually(lockTwice, { what: "the previous test's leases to expire" });
+		assert.match(stderr, /limit of 1 leases/);
 	});
 });
 

@@ -40,8 +40,10 @@ const TIMING = { renewAfter: 1 / 5, lostAfter: 4 / 5 };
 /** Joins the queue and resolves once this client is the owner. */
 export async function acquire(session: Session, { name, value, ttlSeconds }: AcquireOptions, stop: AbortSignal): Promise<Ownership> {
 	const transport = new SessionTransport(session, { isAdmitted: true });
-	// The session retries its calls, and limits each by --command-timeout.
-	const ports: LeasePorts = { transport, requests: { repeatable: (method, request) => transport.call(method, request, {}) }, scope: new Scope() };
+	// The session retries its calls, and limits each by --command-timeout. The server chooses the lease's ID, so that it counts toward a tenant's limit.
+	const repeatable: LeasePorts['requests']['repeatable'] = (method, request) =>
+		transport.call(method, method === 'Lease/LeaseGrant' ? { ...request, ID: '0' } : request, {});
+	const ports: LeasePorts = { transport, requests: { repeatable }, scope: new Scope() };
 	const lease = await Lease.grant(ports, ttlSeconds, {}, { ...TIMING, attemptShare: await attemptShareOf(session) });
 	const lost = lease.signal;
 	// Unlike `lease.revoke`, this fails if the lease is gone, which means that the lock was lost unnoticed.

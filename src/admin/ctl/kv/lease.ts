@@ -109,8 +109,8 @@ export async function keepAlive(context: Context): Promise<void> {
 		return showRenewal(context, response);
 	}
 	const timing = { renewAfter: RENEW_AFTER, lostAfter: 1, attemptShare: await attemptShareOf(session) };
-	// The TTL is unknown until the first renewal, which is due at once.
-	const validity = { sent: now(), renewMs: 0, lostMs: session.commandMs };
+	// The TTL is unknown until the first renewal, which is due at once and may take the whole timeout.
+	const validity = { sent: now(), renewMs: 0, lostMs: session.commandMs, tookMs: session.commandMs };
 	for await (const renewal of renewals({ validity, timing }, (timeoutMs) => renew(session, id, timeoutMs).then(withRaw))) {
 		if (renewal.kind === 'renewed') {
 			showRenewal(context, renewal.response.raw);

@@ -21,3 +21,12 @@ test('ctl: waiting for an event: a signal while the stream opens cancels that st
 	await wait(stream, controller.signal);
 	assert.equal(calls[0], 'cancel');
 });
+
+test('ctl: waiting for an event: a refused watch ends the wait, so that the caller reads again', async () => {
+	const message = { canceled: true, cancel_reason: 'etcdserver: tenant watch limit exceeded' };
+	const watch = async function* () {
+		yield message;
+	};
+	const options = { range: { key: Buffer.from('k') }, without: null, revision: 1, signal: new AbortController().signal };
+	assert.equal(await untilChanged({ watch }, options), undefined);
+});

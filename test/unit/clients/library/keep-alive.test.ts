@@ -24,3 +24,23 @@ test("client: leases: a renewal's stream stays open until the response arrives, 
 	const { TTL } = await transport.call('Lease/LeaseKeepAlive', { ID: '1' }, {});
 	assert.equal(Number(TTL), 7);
 });
+
+test('client: leases: a renewal whose trailers miss the deadline keeps its connection', async (t) => {
+	const server = createServer();
+	const sessions = new Set();
+	const closings = [];
+	server.on('stream', (stream) => {
+		sessions.add(stream.session);
+		closings.push(new Promise((resolve) => stream.on('error', () => {}).once('close', resolve)));
+		stream.respond({ ':status': 200, 'content-type': 'application/grpc' });
+		stream.once('data', () => stream.write(RESPONSE));
+	});
+	await once(server.listen(0, '127.0.0.1'), 'listening');
+	t.after(() => server.close());
+	const transport = new GrpcTransport({ endpoints: [`127.0.0.1:${server.address().port}`], connectMs: 60_000 });
+	t.after(() => transport.close());
+	await transport.call('Lease/LeaseKeepAlive', { ID: '1' }, { timeoutMs: 2_000 });
+	await closings[0];
+	await transport.call('Lease/LeaseKeepAlive', { ID: '1' }, {});
+	assert.equal(sessions.size, 1);
+});
