@@ -301,7 +301,10 @@ function contentHint(blocks: readonly PemBlock[], bytes: Buffer): string {
 	if (blocks.length > 0) {
 		return `, only ${[...new Set(blocks.map(({ label }) => label))].join(' and ')}`;
 	}
-	return bytes[0] === DER_SEQUENCE ? '; it appears to be DER, which openssl x509 -inform der (or openssl pkey, for keys) converts to PEM' : '';
+	if (bytes[0] === DER_SEQUENCE) {
+		return '; it appears to be DER, which openssl x509 -inform der (or openssl pkey, for keys) converts to PEM';
+	}
+	return bytes.includes('-\0-\0') ? '; it appears to be UTF-16, so save it as UTF-8' : '';
 }
 
 /** A truncated list does not make the file unusable, because the complete lists in it must still be enforced. */

@@ -20,7 +20,7 @@ export interface DirectoryLock {
 export type LockResult = { readonly lock: DirectoryLock } | { readonly lock: null; readonly holder: LockHolder | null };
 
 /** Always empty. Never removed, because a lock on an unlinked file would not keep other processes out. */
-const LOCK_FILE = 'lock.file';
+export const LOCK_FILE = 'lock.file';
 const HOLDER_FILE = 'lock.holder';
 const LOCK_PREFIX = 'lock.';
 /** SQLite's path limit of 512 bytes, minus the 8 bytes of the "-journal" suffix. */

@@ -1,4 +1,5 @@
 /** Runs `doctor` against a running cluster: collects the cluster state and each member's facts (member/facts.ts), and compares store hashes. */
+
 import { reasonOf } from '../../../base/reason.ts';
 import type { ClusterEvent, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { hasFailedCalls } from '../../../server/dashboard/metric-alerts.ts';
@@ -7,6 +8,7 @@ import { titleOf } from '../../../status/member-title.ts';
 import type { StreamState } from '../../../status/stream-state.ts';
 import { type Checked, checked, combined, type Diagnosis, type Finding, notChecked, PASSED } from '../finding.ts';
 import { judgeMember, uncheckedMachine } from '../member/rules.ts';
+import { isTooOld, judgeVersions } from '../upgrade/rules.ts';
 import { mergeFindings } from './merge-findings.ts';
 import { judgeAlerts, MEMBER_DOWN } from './reachability.ts';
 import { awaitReports, type Reports } from './reports.ts';
@@ -47,6 +49,9 @@ const REFUSED: readonly number[] = [401, 403];
 
 export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
 	const { state: reported, samples } = await watch(ports);
+	if (reported.members.some(isTooOld)) {
+		return { seen: 'the versions of the members', ...checked(judgeVersions(reported)) };
+	}
 	const atEndpoints = await Promise.all(ports.endpoints.map((url) => queryEndpoint(url, reported, ports)));
 	const given = atEndpoints.flatMap(({ report }) => report ?? []);
 	const state = withNames(reported, given);

@@ -26,6 +26,7 @@ function viewOf(self: string, { isCut }: Network): ClusterEvent {
 	const members = NAMES.map((id) => {
 		const links = NAMES.filter((to) => to !== id).map((to) => ({ id: to, isUp: !isCut(id, to), isLate: isCut(id, to), lastError: `error of ${id}` }));
 		const state = {
+			version: '0.9.0',
 			id,
 			role: id === 'm2' ? 'leader' : 'follower',
 			leader: 'm2',

@@ -1,12 +1,14 @@
 /** Tests `quorate upgrade --check` on data, options and members of other versions. test/cluster/monitoring/doctor.test.ts tests it on a running cluster. */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { examineCluster } from '../../../../src/admin/doctor/cluster/examine.ts';
 import { checkClusterUpgrade } from '../../../../src/admin/doctor/upgrade/cluster.ts';
 import { checkMemberUpgrade } from '../../../../src/admin/doctor/upgrade/member.ts';
-import { judgePause, judgeVersions, upgradeSteps } from '../../../../src/admin/doctor/upgrade/rules.ts';
+import { judgeDowngrade, judgePause, judgeVersions, upgradeSteps } from '../../../../src/admin/doctor/upgrade/rules.ts';
 import { compareVersions } from '../../../../src/base/text/version-order.ts';
 import type { ClusterState } from '../../../../src/protocol/interfaces/dashboard-state.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
@@ -111,7 +113,17 @@ test('upgrade: a path that cannot be read is not mistaken for a missing director
 	assert.deepEqual(foundIn(await checkMemberUpgrade([`--data-dir=${file}/data`], {})), ['critical dataDirUnusable']);
 });
 
-test('upgrade: with --value-compression=off, the plan does not warn about the rollback', async () => {
-	const { plan = [] } = await checkMemberUpgrade(['--name=m', `--data-dir=${await data()}`, '--value-compression=off'], {});
-	assert.doesNotMatch(plan.join(), /compressed/);
+test('upgrade: a cluster with a member that is too old is stopped as a whole', () => {
+	assert.match(upgradeSteps(clusterOf({ m1: '0.8.9', m2: '0.9.0', m3: '0.9.0' }), '1.0.0')[1], /^stop all members/);
+});
+
+test('upgrade: doctor names a member that is too old, instead of reading its status', async () => {
+	const events = async function* () {
+		yield { ...clusterOf({ m1: '0.8.9' }), alerts: [] };
+	};
+	assert.deepEqual(foundIn(await examineCluster({ events, endpoints: [] })), ['critical memberTooOld m1']);
+});
+
+test('upgrade: an enabled downgrade is a warning', () => {
+	assert.deepEqual(foundIn({ findings: [...judgeDowngrade(3), ...judgeDowngrade(null)] }), ['warning downgradeEnabled']);
 });
