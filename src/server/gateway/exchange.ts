@@ -39,7 +39,7 @@ export function textBytesMax({ messageBytesMax }: GatewayOptions): number {
 
 /** Returns null if the URL names an unknown encoding. */
 export function encodingOf(url: string): BytesEncoding | null {
-	const encoding = parametersOf(url).get('encoding') ?? 'base64';
+	const encoding = (url.includes('?') ? parametersOf(url).get('encoding') : null) ?? 'base64';
 	return encoding === 'base64' || encoding === 'utf8' ? encoding : null;
 }
 

@@ -147,7 +147,7 @@ function makeCall({ request, response, method, encoding, pools, options }: Excha
 		},
 	);
 	response.on('drain', () => call.drained());
-	response.once('close', () => call.disconnected());
+	response.on('close', () => call.disconnected());
 	return call;
 }
 

@@ -21,8 +21,10 @@ export function readBody(request: IncomingMessage, bytesMax: number, done: (body
 	const isKept = declaredBytes <= bytesMax;
 	const chunks: Buffer[] = [];
 	let bytes = 0;
+	// The listeners stay attached, because removing them is slow.
+	let isStopped = false;
 	const stop = (): void => {
-		request.off('data', receive).off('end', end).off('close', abandon);
+		isStopped = true;
 		chunks.length = 0;
 	};
 	const abandon = (): void => {
@@ -41,6 +43,11 @@ export function readBody(request: IncomingMessage, bytesMax: number, done: (body
 		}
 	};
 	const receive = (chunk: Buffer): void => {
+		// Hundreds of uploads can be read before the next timer runs, and refused ones leave garbage too.
+		collectIfDue();
+		if (isStopped) {
+			return;
+		}
 		if (isKept) {
 			chunks.push(chunk);
 		}
@@ -54,12 +61,16 @@ export function readBody(request: IncomingMessage, bytesMax: number, done: (body
 		}
 	};
 	const end = (): void => {
+		if (isStopped) {
+			return;
+		}
 		const body = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks, bytes);
 		stop();
 		input?.execute(bytes);
 		done(body);
 	};
-	request.on('end', end).on('error', abandon).on('close', abandon);
+	request.on('end', end).on('error', abandon);
+	request.on('close', () => isStopped || abandon());
 	if (isKept && declaredBytes > SMALL_REQUEST_BYTES_MAX) {
 		// Paused first, because a data listener would start the flow and with it resume the socket.
 		request.pause().on('data', receive);
@@ -67,8 +78,6 @@ export function readBody(request: IncomingMessage, bytesMax: number, done: (body
 	} else {
 		request.on('data', receive);
 	}
-	// Hundreds of uploads can be read before the next timer runs, and refused ones leave garbage too.
-	request.on('data', collectIfDue);
 	if (input?.isWaiting !== true) {
 		request.resume();
 	}

@@ -33,11 +33,13 @@ const COPIES = 2;
 const EXECUTION_CHECKS_MAX = 60;
 const EXECUTION_CHECK_MILLISECONDS = 1_000;
 
-const inputs = new WeakMap<IncomingMessage, RequestInput>();
+/** The input refers to its request. As the value of a WeakMap, it would keep every request and response alive until a full garbage collection. */
+const INPUT = Symbol('input');
+type RequestWithInput = IncomingMessage & { [INPUT]?: RequestInput };
 
 /** Returns null if the request has no body, or its server has no input pool. */
-export function inputOf(request: IncomingMessage): RequestInput | null {
-	return inputs.get(request) ?? null;
+export function inputOf(request: RequestWithInput): RequestInput | null {
+	return request[INPUT] ?? null;
 }
 
 export class RequestInput {
@@ -57,7 +59,7 @@ export class RequestInput {
 	/** Creates the input that `inputOf` returns for the request. */
 	static attach(response: ServerResponse, ports: InputPorts): RequestInput {
 		const input = new RequestInput(response, ports);
-		inputs.set(response.req, input);
+		(response.req as RequestWithInput)[INPUT] = input;
 		return input;
 	}
 

@@ -12,9 +12,13 @@ export interface HttpRoute {
 
 /** Matches the path as sent, without decoding. A path with extra slashes is redirected to its canonical form. */
 export function createHttpHandler(routes: readonly HttpRoute[]): (request: IncomingMessage, response: ServerResponse) => void {
+	const patterns = routes.map((route) => ({ route, isPrefix: route.path.endsWith('/'), exact: route.path.replace(/\/$/, '') }));
+	const find = (target: string): HttpRoute | undefined => {
+		const path = pathOf(target);
+		return patterns.find(({ route, isPrefix, exact }) => path === exact || (isPrefix && path.startsWith(route.path)))?.route;
+	};
 	return (request, response) => {
 		const url = request.url ?? '/';
-		const find = (target: string): HttpRoute | undefined => routes.find((candidate) => matches(candidate.path, pathOf(target)));
 		const route = find(url);
 		const clean = route === undefined ? cleanTarget(url) : null;
 		if (route !== undefined) {
@@ -75,8 +79,4 @@ export function allowOnly(methods: string | readonly string[], request: Incoming
 export function sendNotFound(request: IncomingMessage, response: ServerResponse): void {
 	request.resume();
 	sendText(response, 404, '404 page not found\n');
-}
-
-function matches(route: string, path: string): boolean {
-	return route.endsWith('/') ? path.startsWith(route) || path === route.slice(0, -1) : path === route;
 }

@@ -20,6 +20,8 @@ export interface FormInput {
 	readonly query: string;
 }
 
+const URLENCODED = /^\s*application\/x-www-form-urlencoded\s*(?:;|$)/i;
+
 export function parseForm(input: FormInput): Form {
 	const form = new FormBuilder();
 	if ((input.method === 'POST' || input.method === 'PUT') && isUrlencoded(input.contentType)) {
@@ -30,7 +32,7 @@ export function parseForm(input: FormInput): Form {
 }
 
 function isUrlencoded(contentType: string | undefined): boolean {
-	return contentType?.split(';')[0]?.trim().toLowerCase() === 'application/x-www-form-urlencoded';
+	return contentType !== undefined && URLENCODED.test(contentType);
 }
 
 /** If a name is repeated, the first value wins. */

@@ -35,7 +35,7 @@ export class Redirects {
 
 	handle(request: IncomingMessage, response: ServerResponse, next: HttpRoute['handle']): void {
 		if (request.method !== 'GET' && request.method !== 'HEAD') {
-			response.once('finish', () => response.statusCode === REDIRECTED && this.#times.advance(LAST_REDIRECT, monotonicMilliseconds()));
+			response.on('finish', () => response.statusCode === REDIRECTED && this.#times.advance(LAST_REDIRECT, monotonicMilliseconds()));
 			next(request, response);
 		} else if (this.#mustWait) {
 			this.#whenCurrent(() => response.destroyed || next(request, response));

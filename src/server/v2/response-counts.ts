@@ -15,7 +15,7 @@ export class V2ResponseCounts {
 			path,
 			handle: (request, response, identity) => {
 				if (request.url?.startsWith(KEYS)) {
-					response.once('finish', () => {
+					response.on('finish', () => {
 						counts[response.statusCode >= SERVER_ERROR_MIN ? 'failed' : 'served'] += 1;
 					});
 				}

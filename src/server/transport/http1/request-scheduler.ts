@@ -4,6 +4,7 @@
  */
 import type { RequestListener, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { HTTP1_PIPELINED_MAX } from '../../../base/limits.ts';
 import { fairQueue } from '../../../runtime/scheduling/fair-queue.ts';
 import { ResponseScheduler } from '../../fairness/response-scheduler.ts';
@@ -23,8 +24,7 @@ export class Http1Scheduler {
 		if (socket.destroyed) {
 			return;
 		}
-		const queue = this.#queues.get(socket) ?? [];
-		this.#queues.set(socket, queue);
+		const queue = getOrInsert(this.#queues, socket, () => []);
 		if (queue.length >= HTTP1_PIPELINED_MAX) {
 			socket.destroy();
 		} else if (queue.push(response) === 1) {
@@ -42,7 +42,7 @@ export class Http1Scheduler {
 		if (response === undefined || socket.destroyed) {
 			return;
 		}
-		response.once('close', () => {
+		response.on('close', () => {
 			queue.shift();
 			this.#runFirst(socket, queue);
 		});

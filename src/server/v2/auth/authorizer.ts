@@ -80,7 +80,7 @@ export class V2Authorizer {
 	/** Returns the writer for proposals. The quota share applies only while v3 auth is enabled and v2 still allows anonymous access. */
 	writer(worker: V2Writer): V2Writer {
 		const { share, v3Users } = this.#ports;
-		return v3Users.isAuthEnabled && !this.requiresLogin ? share : worker;
+		return this.#options.anonymousAccess && v3Users.isAuthEnabled ? share : worker;
 	}
 
 	/** Writes are forwarded whenever clients must log in, because clients do not send their password to another host after a redirect. */
