@@ -83,8 +83,9 @@ export class WorkerV2Watches implements V2Watches {
 		}
 		return this.#ports.store.reader.read((view) => {
 			const { index } = readState(view);
-			const oldest = oldestEventIndex(view);
-			if (request.since !== 0n && request.since < BigInt(oldest)) {
+			// The usual watcher waits for the next event, which cannot have been cleared.
+			const oldest = request.since === 0n || request.since > BigInt(index) ? 0 : oldestEventIndex(view);
+			if (request.since < BigInt(oldest)) {
 				return { kind: 'cleared', oldest, index };
 			}
 			// Converting to Number loses precision only above 2^53, and the index never gets that high.

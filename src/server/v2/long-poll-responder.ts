@@ -7,10 +7,12 @@ import type { ServerResponse } from 'node:http';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { V2WatchEvent } from '../../protocol/interfaces/v2-watches.ts';
 
-/** The number of responses that are ended immediately in each DEFER_INTERVAL_MS. */
+/** The number of responses that are ended immediately in an event loop iteration, unless others are deferred already. */
 const AT_ONCE = 64;
-/** While polls keep waking up, `response.end()` is deferred for up to DEFERRALS_MAX intervals. The deferred calls then run in batches. */
-const DEFER_INTERVAL_MS = 5;
+/**
+ * While polls keep waking up, `response.end()` is deferred for up to this many iterations. The deferred calls then run in batches. They must not wait
+ * for a timer, because the client's next poll on the same connection waits for them.
+ */
 const DEFERRALS_MAX = 50;
 const ENDS_PER_BATCH = 500;
 
@@ -19,16 +21,17 @@ export class LongPollResponder {
 	#sent: ServerResponse[] = [];
 	readonly #chunks = new WeakMap<V2WatchEvent, Buffer>();
 	#responded = 0;
-	#isTimerSet = false;
+	#isScheduled = false;
 	#deferrals = 0;
 
 	/** The headers must already be sent. */
 	respond(response: ServerResponse, event: V2WatchEvent): void {
 		this.#responded += 1;
-		this.#startTimer();
+		this.#schedule();
 		const { socket } = response;
+		const isFew = this.#responded <= AT_ONCE && this.#sent.length === 0;
 		// A direct write is impossible for a pipelined response, which has no socket yet, and for HTTP/1.0, which has no chunked encoding.
-		if (this.#responded <= AT_ONCE || socket === null || !response.chunkedEncoding) {
+		if (isFew || socket === null || !response.chunkedEncoding) {
 			response.end(event.json);
 			return;
 		}
@@ -44,20 +47,20 @@ export class LongPollResponder {
 		);
 	}
 
-	#startTimer(): void {
-		if (!this.#isTimerSet) {
-			this.#isTimerSet = true;
-			setTimeout(() => this.#onTimer(), DEFER_INTERVAL_MS);
+	#schedule(): void {
+		if (!this.#isScheduled) {
+			this.#isScheduled = true;
+			setImmediate(() => this.#afterIteration());
 		}
 	}
 
-	#onTimer(): void {
-		this.#isTimerSet = false;
+	#afterIteration(): void {
+		this.#isScheduled = false;
 		const isBusy = this.#responded > 0 && this.#sent.length > 0 && this.#deferrals < DEFERRALS_MAX;
 		this.#responded = 0;
 		if (isBusy) {
 			this.#deferrals += 1;
-			this.#startTimer();
+			this.#schedule();
 		} else {
 			this.#deferrals = 0;
 			this.#endSome();
