@@ -51,6 +51,10 @@ export class ResponseScheduler {
 		this.#later = later;
 	}
 
+	get isIdle(): boolean {
+		return this.#current === null && this.#deferred.size === 0;
+	}
+
 	/** Runs `read` now if the time slice has budget left and the client is keeping up. Otherwise defers it, and drops it if the call ends first. */
 	run(call: Call, read: Read): void {
 		if (this.#spent < READ_SLICE_BYTES_MAX && !call.isBackedUp) {

@@ -179,14 +179,23 @@ function serveRead(exchange: Admitted, what: Omit<V2Read, 'now'>): void {
 	if (body !== null) {
 		begin(exchange, found, body.length);
 		response.end(body);
-	} else if (!options.listings.add(largeListing(exchange, what))) {
+	} else if (!options.listings.add(largeListing(exchange, what, options.listings.isIdle ? found : null))) {
 		refuseKeys(exchange, { ok: false, busy: true });
 	}
 }
 
-/** Creates a listing that runs later, in separate time slices. One read transaction stays open until the listing is fully encoded. */
-function largeListing(exchange: Admitted, what: Omit<V2Read, 'now'>): LargeListing {
+/**
+ * Creates a listing that runs later, in separate time slices. One read transaction stays open until the listing is fully encoded. It continues
+ * `begun` if the tree is still the same. Only the first listing in the queue may have one, because `begun` holds a printed piece.
+ */
+function largeListing(exchange: Admitted, what: Omit<V2Read, 'now'>, begun: V2Listing | null): LargeListing {
 	const { worker, response, options } = exchange;
+	const { reader } = worker;
+	const open = (view: ReadView): V2Listing | V2Failure => {
+		const listing = begun;
+		begun = null;
+		return worker.reader === reader && listing?.moveTo(view) === true ? listing : openV2(view, { ...what, now: Date.now() });
+	};
 	return new LargeListing({
 		response,
 		pool: options.pool,
@@ -198,7 +207,7 @@ function largeListing(exchange: Admitted, what: Omit<V2Read, 'now'>): LargeListi
 					view.release();
 				}
 			};
-			const listing = mayRead(exchange, view) ? openV2(view, { ...what, now: Date.now() }) : null;
+			const listing = mayRead(exchange, view) ? open(view) : null;
 			if (!isListing(exchange, listing)) {
 				release();
 				return null;

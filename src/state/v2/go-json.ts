@@ -5,8 +5,9 @@
 import { ByteArena } from '../../base/byte-arena.ts';
 import { largeBytes } from '../../base/large-bytes.ts';
 
-/** The size of the buffer that a writer keeps between results. */
-const KEPT_BYTES = 2 ** 14;
+/** The size of the buffer that a writer keeps between results. It holds a piece of a large listing. Only the part that is used takes memory. */
+const KEPT_BYTES = 2 ** 18;
+const ARENA_BLOCK_BYTES = 2 ** 14;
 const ESCAPE_BYTES_MAX = 6;
 const ZERO = 0x30;
 const SHORT_ESCAPES: Readonly<Record<string, string>> = { '"': '\\"', '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' };
@@ -14,7 +15,7 @@ const SHORT_ESCAPES: Readonly<Record<string, string>> = { '"': '\\"', '\\': '\\\
 /** Marks the bytes that are written unchanged. Unlike JSON.stringify, Go escapes the characters that are special in HTML. */
 const IS_PLAIN = Uint8Array.from({ length: 256 }, (_, byte) => Number(byte >= 0x20 && byte < 0x80 && !'"\\<>&'.includes(String.fromCharCode(byte))));
 
-const arena = new ByteArena(KEPT_BYTES);
+const arena = new ByteArena(ARENA_BLOCK_BYTES);
 
 export class JsonWriter {
 	readonly #kept = largeBytes(KEPT_BYTES);

@@ -13,6 +13,9 @@ import { decodeNode, NODE_KIND, type NodeRecord } from './record.ts';
 /** Larger listings are rejected, because a listing is held in memory and sent as one response. */
 export const LISTING_BYTES_MAX = 2 ** 28;
 
+/** Down to this depth, a container is listed while the scan of its parent stays open. Resuming a scan costs as much as printing several nodes. */
+const NESTED_SCANS_MAX = 8;
+
 const TOO_LARGE = new TextEncoder().encode('etcdserver: response is too large');
 
 export interface V2Read {
@@ -42,7 +45,7 @@ interface OpenContainer {
 export class V2Listing {
 	/** The X-Etcd-Index header. */
 	readonly index: number;
-	readonly #view: ReadView;
+	#view: ReadView;
 	readonly #read: V2Read;
 	/** The requested node, until it has been printed. */
 	#top: NodeRecord | null;
@@ -50,6 +53,8 @@ export class V2Listing {
 	readonly #open: OpenContainer[] = [];
 	/** Starts with the path of the node that was printed last, and so with the paths of all open containers. */
 	#path: Uint8Array;
+	/** A piece that `printWhole` could not return. */
+	#first: Uint8Array | null = null;
 
 	/** `read.path` must be canonical. */
 	constructor(view: ReadView, read: V2Read, found: { readonly index: number; readonly node: NodeRecord }) {
@@ -60,14 +65,26 @@ export class V2Listing {
 		this.#path = read.path;
 	}
 
-	/** Returns the whole body, or null if it exceeds about `bytesMax`. The listing cannot be printed afterward. */
+	/** Returns the whole body, or null if it exceeds about `bytesMax`. In that case, `print` still returns all pieces. */
 	printWhole(bytesMax: number): Uint8Array | null {
 		const body = (this.#top?.value.length ?? 0) > bytesMax ? null : this.print(bytesMax);
-		return this.#open.length === 0 ? body : null;
+		this.#first = this.#open.length === 0 ? null : body;
+		return this.#first === null ? body : null;
+	}
+
+	/** Continues in a later view of the same store. Returns false if the tree has changed since the listing was opened. */
+	moveTo(view: ReadView): boolean {
+		this.#view = view;
+		return readState(view).index === this.index;
 	}
 
 	/** Returns the next piece of the body, which has about `bytesMax` bytes or one larger node. Returns null at the end. */
 	print(bytesMax: number): Uint8Array | null {
+		const first = this.#first;
+		if (first !== null) {
+			this.#first = null;
+			return first;
+		}
 		if (this.#top !== null) {
 			json.ascii('{"action":"get","node":');
 			this.#printNode(this.#read.path, this.#top, true);
@@ -83,7 +100,7 @@ export class V2Listing {
 		return json.ascii('}\n').take();
 	}
 
-	/** Prints until the container ends or another one is opened. Returns false if it stopped because the piece is full. */
+	/** Prints until the container ends or another one is left open. Returns false if it stopped because the piece is full. */
 	#printContainer(container: OpenContainer, bytesMax: number): boolean {
 		let hasSpace = true;
 		skim(this.#view, TREE.v2, container.lo, container.hi, (key, record) => {
@@ -93,6 +110,10 @@ export class V2Listing {
 				return false;
 			}
 			this.#printChild(container, chunkOf(key), decodeNode(key, record));
+			const child = this.#open.at(-1) ?? container;
+			if (child !== container && this.#open.length <= NESTED_SCANS_MAX) {
+				this.#printContainer(child, bytesMax);
+			}
 			if (this.#open.at(-1) !== container) {
 				container.lo = concatBytes([key, Uint8Array.of(0)]);
 				return false;

@@ -81,6 +81,10 @@ class ReusableBuffer {
 		return this.#last;
 	}
 
+	get capacity(): number {
+		return this.#buffer.length;
+	}
+
 	copy(source: Uint8Array): Uint8Array {
 		const { length } = source;
 		if (length > this.#buffer.length) {
@@ -99,6 +103,9 @@ class ScanBuffers {
 	readonly key = new ReusableBuffer(KEY_BYTES_INITIAL);
 	readonly value = new ReusableBuffer(VALUE_BYTES_INITIAL);
 }
+
+/** Allocating the buffers takes longer than a short scan. There are at most as many spare ones as scans have been nested. */
+const spareBuffers: ScanBuffers[] = [];
 
 /** Codecs for every tree. lmdb-js's own binary encoding allocates two buffers per scanned record, which takes longer than finding the record. */
 export const RECORD_CODECS = {
@@ -168,7 +175,11 @@ export class LmdbReadView implements ReadView {
 	}
 
 	skim(tree: Tree, lo: Uint8Array, hi: Uint8Array | null, visit: Visit): void {
-		this.scan(tree, lo, hi, visit, new ScanBuffers());
+		const buffers = spareBuffers.pop() ?? new ScanBuffers();
+		this.scan(tree, lo, hi, visit, buffers);
+		if (buffers.value.capacity === VALUE_BYTES_INITIAL) {
+			spareBuffers.push(buffers);
+		}
 	}
 
 	scanBack(tree: Tree, lo: Uint8Array, hi: Uint8Array | null, visit: Visit): void {

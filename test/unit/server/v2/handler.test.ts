@@ -4,7 +4,9 @@ import { request as send } from 'node:http';
 import { after, before, test } from 'node:test';
 import { NO_MEMBER, toSlot, toTerm } from '../../../../src/base/brand.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
+import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import type { MemberRecord } from '../../../../src/state/members/record.ts';
+import { encodeV2Request, V2_DEFAULTS, V2_OPERATION } from '../../../../src/state/v2/request-codec.ts';
 import { type FakeWorker, fakeWorker, type Served, serveV2 } from './fake-worker.ts';
 
 const SELF = toSlot(1);
@@ -40,6 +42,31 @@ test('v2: handler: a follower redirects a write to the leader with 307, keeping 
 	assert.equal(reply.status, 307);
 	assert.equal(reply.headers.get('location'), 'http://two:2379/v2/keys/a%20b?prevExist=false&x=%2F');
 });
+
+for (const isChanged of [false, true]) {
+	test(`v2: handler: a large listing shows one state if the tree ${isChanged ? 'changes' : 'stays the same'} while it is queued`, async (t) => {
+		setLeader(SELF);
+		const directory = `/v2/keys/queued-${isChanged}`;
+		const names = ['a', 'b', 'c', 'd'];
+		for (const name of names) {
+			await call('PUT', `${directory}/${name}`, `value=${name.repeat(50_000)}`);
+		}
+		const pin = worker.reader.pin.bind(worker.reader);
+		t.mock.method(worker.reader, 'pin', () => {
+			if (isChanged) {
+				const path = Buffer.from(`/queued-${isChanged}/a`);
+				const body = encodeV2Request({ ...V2_DEFAULTS, operation: V2_OPERATION.delete, path, now: 0, expiration: 0 });
+				worker.propose(COMMAND_KIND.v2, body, () => {});
+			}
+			return pin();
+		});
+		const { node } = await (await call('GET', directory)).json();
+		assert.deepEqual(
+			node.nodes.map(({ value }) => value),
+			(isChanged ? ['b', 'c', 'd'] : ['a', 'b', 'c', 'd']).map((name) => name.repeat(50_000)),
+		);
+	});
+}
 
 test('v2: handler: a follower serves a local read itself, and redirects a quorum read', async () => {
 	setLeader(SELF);

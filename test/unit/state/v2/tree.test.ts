@@ -61,9 +61,9 @@ class Tree {
 }
 
 /** Uses chunks so small that the test listings need several. */
-function printed(listing: V2Listing): string {
+function printed(listing: V2Listing, bytesMax = 100): string {
 	const chunks: Uint8Array[] = [];
-	for (let chunk = listing.print(100); chunk !== null; chunk = listing.print(100)) {
+	for (let chunk = listing.print(bytesMax); chunk !== null; chunk = listing.print(bytesMax)) {
 		chunks.push(chunk);
 	}
 	return Buffer.concat(chunks).toString();
@@ -270,6 +270,23 @@ test('v2: tree: a large listing is read lazily and equals the listing read at on
 	}
 	view.release();
 	assert.deepEqual(Buffer.concat(chunks.filter((chunk) => chunk !== null)), Buffer.from(whole));
+});
+
+test('v2: tree: a deep listing is the same for every size of piece', () => {
+	const tree = new Tree();
+	for (let depth = 1; depth <= 20; depth++) {
+		tree.run(v2('set', `${'/d'.repeat(depth)}/a`));
+		tree.run(v2('set', `${'/d'.repeat(depth)}/e/z`));
+	}
+	const piecesOf = (bytesMax: number): string =>
+		tree.engine.read((view) => printed(openV2(view, { path: text.encode('/d'), recursive: true, now: NOW }), bytesMax));
+	const whole = piecesOf(Number.POSITIVE_INFINITY);
+	const leavesOf = (node): string[] => (node.dir ? node.nodes.flatMap(leavesOf) : [node.key]);
+	const directories = Array.from({ length: 20 }, (_, i) => '/d'.repeat(i + 1));
+	assert.deepEqual(leavesOf(JSON.parse(whole).node), directories.flatMap((path) => [`${path}/a`, `${path}/e/z`]).sort());
+	for (let bytesMax = 1; bytesMax < whole.length; bytesMax += 37) {
+		assert.equal(piecesOf(bytesMax), whole);
+	}
 });
 
 test("v2: tree: a directory TTL set by etcd is ordered by the directory's modifiedIndex, which is all that etcd's snapshots record", () => {
