@@ -1,6 +1,6 @@
 /**
- * A Prometheus histogram, stored as an array of bucket counts. Recording an observation allocates nothing. When metrics are scraped, metric.ts
- * converts the histogram to named samples.
+ * A Prometheus histogram, stored as an array of bucket counts. Recording an observation allocates nothing. When metrics are scraped,
+ * metric-page.ts converts the histogram to named samples.
  */
 import { assert } from './assert.ts';
 

@@ -1,7 +1,7 @@
 /** Renders the metrics of one or more threads in the Prometheus text format. */
 
 import { getOrInsert } from './get-or-insert.ts';
-import type { Labels, Metric } from './metric.ts';
+import type { Buckets, Labels, Metric, Sample } from './metric.ts';
 
 const ZERO = ' 0';
 
@@ -15,41 +15,50 @@ export function formatMetricsPage(threads: readonly (readonly Metric[])[]): stri
 	}
 	let page = '';
 	for (const metrics of byName.values()) {
-		page += metrics.length === 1 ? formatOne(metrics[0] as Metric) : formatMerged(metrics);
+		page += formatMetric(metrics.length === 1 ? (metrics[0] as Metric) : merge(metrics));
 	}
 	return page;
 }
 
-/** Fast path for the common case, a metric that only one thread reports. */
-function formatOne({ name, help, type, values, zeros }: Metric): string {
+function formatMetric({ name, help, type, values, zeros }: Metric): string {
 	let lines = formatMetricHeader(name, help, type);
-	for (const { labels, value, metricName } of values) {
-		lines += `${sampleName(metricName ?? name, labels)} ${formatSampleValue(value)}\n`;
+	for (const { labels, value, buckets } of values) {
+		lines += buckets === undefined ? `${sampleName(name, labels)} ${formatSampleValue(value)}\n` : formatBuckets(name, labels, buckets);
 	}
 	return lines + (zeros ?? '');
 }
 
-function formatMerged(metrics: readonly Metric[]): string {
-	const { name, help, type, aggregator } = metrics[0] as Metric;
-	const merged = new Map<string, number>();
-	for (const { values } of metrics) {
-		for (const { labels, value, metricName } of values) {
-			const line = sampleName(metricName ?? name, labels);
-			const known = merged.get(line);
-			merged.set(line, known === undefined ? value : aggregator === 'max' ? Math.max(known, value) : known + value);
-		}
+function formatBuckets(name: string, labels: Labels, { bounds, counts, sum }: Buckets): string {
+	const labelled = sampleName('', labels);
+	const prefix = `${name}_bucket${labelled === '' ? '{' : `${labelled.slice(0, -1)},`}le="`;
+	let lines = '';
+	let below = 0;
+	bounds.split(' ').forEach((bound, i) => {
+		below += counts[i] as number;
+		lines += `${prefix}${bound}"} ${below}\n`;
+	});
+	return `${lines}${name}_sum${labelled} ${formatSampleValue(sum)}\n${name}_count${labelled} ${below}\n`;
+}
+
+function merge(metrics: readonly Metric[]): Metric {
+	const first = metrics[0] as Metric;
+	const merged = new Map<string, Sample>();
+	for (const sample of metrics.flatMap(({ values }) => values)) {
+		const line = sampleName(first.name, sample.labels);
+		const known = merged.get(line);
+		merged.set(line, known === undefined ? sample : mergeSamples(known, sample, first.aggregator));
 	}
-	for (const zero of metrics.flatMap(({ zeros }) => zeros?.split('\n') ?? [])) {
-		const line = zero.slice(0, -ZERO.length);
-		if (line !== '' && !merged.has(line)) {
-			merged.set(line, 0);
-		}
+	const zeros = [...new Set(metrics.flatMap((metric) => metric.zeros?.split('\n') ?? []))];
+	const remaining = zeros.filter((zero) => zero !== '' && !merged.has(zero.slice(0, -ZERO.length)));
+	return { ...first, values: [...merged.values()], zeros: remaining.map((zero) => `${zero}\n`).join('') };
+}
+
+function mergeSamples({ labels, value, buckets }: Sample, other: Sample, aggregator: Metric['aggregator']): Sample {
+	if (buckets === undefined || other.buckets === undefined) {
+		return { labels, value: aggregator === 'max' ? Math.max(value, other.value) : value + other.value };
 	}
-	let lines = formatMetricHeader(name, help, type);
-	for (const [line, value] of merged) {
-		lines += `${line} ${formatSampleValue(value)}\n`;
-	}
-	return lines;
+	const counts = other.buckets.counts.map((count, i) => count + (buckets.counts[i] as number));
+	return { labels, value: value + other.value, buckets: { bounds: buckets.bounds, counts, sum: buckets.sum + other.buckets.sum } };
 }
 
 /** `name{a="1",b="2"}` */

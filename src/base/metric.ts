@@ -1,4 +1,4 @@
-/** The metrics that a thread reports when scraped, as plain objects in prom-client's format. Names are etcd's, or start with quorate_. */
+/** The metrics that a thread reports when scraped, as plain objects. Names are etcd's, or start with quorate_. */
 
 import { getOrInsert } from './get-or-insert.ts';
 import { Histogram } from './histogram.ts';
@@ -7,9 +7,18 @@ export type Labels = Readonly<Record<string, string>>;
 
 export interface Sample {
 	readonly labels: Labels;
+	/** For a histogram, the number of observations. */
 	readonly value: number;
-	/** Set for the _bucket, _sum and _count series of a histogram. */
-	readonly metricName?: string;
+	readonly buckets?: Buckets;
+}
+
+/** A copy of a histogram. Only the page expands it to a line for each bucket, which keeps that work off the actors' threads. */
+export interface Buckets {
+	/** The `le` labels, separated by spaces. */
+	readonly bounds: string;
+	/** Not cumulative. */
+	readonly counts: readonly number[];
+	readonly sum: number;
 }
 
 export interface Metric {
@@ -62,7 +71,7 @@ export function gauge(name: string, help: string, values: number | readonly Samp
 
 export function histogram(name: string, help: string, values: Histogram | readonly (readonly [Labels, Histogram])[]): Metric {
 	const all = 'bounds' in values ? [[NO_LABELS, values] as const] : values;
-	return { name, help, type: 'histogram', aggregator: 'sum', values: all.flatMap(([labels, each]) => partsOf(name, labels, each)) };
+	return { name, help, type: 'histogram', aggregator: 'sum', values: all.map(([labels, each]) => sampleOf(labels, each)) };
 }
 
 /** Reported by two threads: the one that receives snapshots and the one that installs them. */
@@ -73,7 +82,7 @@ export function refusedSnapshots(count: number): Metric {
 }
 
 /** Caches the `le` labels, because formatting them is the most expensive part of reporting a histogram. */
-const FORMATTED_BOUNDS = new WeakMap<readonly number[], readonly string[]>();
+const FORMATTED_BOUNDS = new WeakMap<readonly number[], string>();
 
 /** Formats a number as Go does, because dashboards select a bucket by its exact `le` label. */
 function goNumber(value: number): string {
@@ -85,16 +94,7 @@ function samplesOf(values: number | readonly Sample[]): readonly Sample[] {
 	return typeof values === 'number' ? [{ labels: NO_LABELS, value: values }] : values;
 }
 
-function partsOf(name: string, labels: Labels, { bounds, counts, sum }: Histogram): readonly Sample[] {
-	const samples: Sample[] = [];
-	const formatted = getOrInsert(FORMATTED_BOUNDS, bounds, () => bounds.map(goNumber));
-	const metricName = `${name}_bucket`;
-	let below = 0;
-	for (const [i, count] of counts.entries()) {
-		below += count;
-		samples.push({ metricName, labels: { ...labels, le: formatted[i] ?? '+Inf' }, value: below });
-	}
-	samples.push({ metricName: `${name}_sum`, labels, value: sum });
-	samples.push({ metricName: `${name}_count`, labels, value: below });
-	return samples;
+function sampleOf(labels: Labels, { bounds, counts, sum, count }: Histogram): Sample {
+	const formatted = getOrInsert(FORMATTED_BOUNDS, bounds, () => [...bounds.map(goNumber), '+Inf'].join(' '));
+	return { labels, value: count, buckets: { bounds: formatted, counts: counts.slice(), sum } };
 }

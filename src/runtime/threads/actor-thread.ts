@@ -17,6 +17,7 @@ import { useNativeChecksums } from '../../storage/fs/crc32.ts';
 import { toFailure } from '../failure.ts';
 import { collectRegularly } from '../garbage.ts';
 import { killProcess } from '../kill-process.ts';
+import { fairQueue } from '../scheduling/fair-queue.ts';
 import type { Self, ThreadTask } from './control.ts';
 import { type AnyActor, Host } from './host.ts';
 import { nameThread } from './thread-name.ts';
@@ -72,10 +73,6 @@ export interface ThreadLog {
 export type OpenActor<R extends Role> = (context: ActorContext<R>) => Promise<OpenedActor>;
 export type ActorOpeners = { readonly [R in Role]: () => Promise<OpenActor<R>> };
 
-/** Metrics collection yields to other work after running for this long. */
-const METRICS_MILLISECONDS = 0.2;
-/** Pause between time slices of metrics collection. It is long enough that a client write is delayed by at most one slice. */
-const METRICS_PAUSE_MILLISECONDS = 5;
 /** After a failure, the process is killed if the main thread has not ended it within this time. */
 const KILL_AFTER_MILLISECONDS = 1_000;
 
@@ -223,24 +220,19 @@ class ActorThread {
 		});
 	}
 
-	/** Collects metrics in time slices. Doing it all at once would delay writes by milliseconds. */
+	/** Collects the metrics of one actor in each time slice, so that requests are served in between. */
 	async #metrics(scope: MetricsScope): Promise<string> {
-		const encoded: string[] = [];
+		const metrics: Metric[] = [];
 		const sources = [
 			() => [...this.#log.metrics(), ...this.#host.metrics()],
 			// An actor may be closed between slices.
 			...[...this.#opened.keys()].map((key) => () => this.#opened.get(key)?.metrics?.() ?? []),
 		];
-		let until = 0;
 		for (const source of sources) {
-			if (performance.now() > until) {
-				await new Promise<void>((resolve) => setTimeout(resolve, METRICS_PAUSE_MILLISECONDS));
-				until = performance.now() + METRICS_MILLISECONDS;
-			}
-			const metrics = scope === 'all' ? source() : source().flatMap(forDashboard);
-			encoded.push(...metrics.map((metric) => JSON.stringify(metric)));
+			await new Promise<void>(fairQueue.add);
+			metrics.push(...(scope === 'all' ? source() : source().flatMap(forDashboard)));
 		}
-		return `[${encoded.join()}]`;
+		return JSON.stringify(metrics);
 	}
 
 	#reply(reply: MainRoutes['actors']['reply']): void {

@@ -53,7 +53,7 @@ test('api: write stages: a write that another leader appended has no stage times
 test('api: write stages: on a follower, the times are returned but not recorded in the histograms', () => {
 	const { stages, timesFor } = open(false);
 	assert.equal(timesFor([1.25, 1.375, 1.5, 1.875])?.queue, 0.25);
-	const counts = stages.metrics()[0]?.values.filter(({ metricName }) => metricName?.endsWith('_count'));
+	const counts = stages.metrics()[0]?.values;
 	assert.deepEqual(
 		counts?.map(({ value }) => value),
 		[0, 0],

@@ -12,13 +12,10 @@ function open() {
 	/** The total milliseconds and the number of batches, by stage or slot. */
 	const totals = () =>
 		Object.fromEntries(
-			stages.metrics().flatMap(({ values }) => {
-				const counts = values.filter(({ metricName }) => metricName?.endsWith('_count'));
-				return counts.map(({ labels, value }) => {
-					const sum = values.find((each) => each.metricName?.endsWith('_sum') && each.labels === labels);
-					return [Object.values(labels)[0], [Math.round((sum?.value ?? Number.NaN) * 1_000), value]];
-				});
-			}),
+			stages
+				.metrics()
+				.flatMap(({ values }) => values)
+				.map(({ labels, value, buckets }) => [Object.values(labels)[0], [Math.round(buckets.sum * 1_000), value]]),
 		);
 	return { clock, stages, totals };
 }

@@ -8,6 +8,6 @@ test('store: metrics: after every kind of command, each series of apply times ap
 	for (const kind of Object.values(COMMAND_KIND)) {
 		applies.observe(kind, true, 0.001);
 	}
-	const series = applies.metric().values.map(({ value: _value, ...rest }) => JSON.stringify(rest));
+	const series = applies.metric().values.map(({ labels }) => JSON.stringify(labels));
 	assert.equal(new Set(series).size, series.length);
 });
