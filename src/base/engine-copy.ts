@@ -3,8 +3,9 @@
  * order. A key that is written behind the cursor is remembered, and copied again by the next step. The memory needed therefore depends only on the
  * writes between two steps.
  */
+import { ByteArena } from './byte-arena.ts';
 import { compareBytes, copyBytes, EMPTY_BYTES } from './bytes.ts';
-import type { Engine, EngineReader, Tree } from './engine.ts';
+import { type Engine, type EngineReader, skim, type Tree } from './engine.ts';
 
 /** A batch ends at either limit. */
 const BATCH_RECORDS = 64;
@@ -25,6 +26,7 @@ export class EngineCopy {
 	readonly #source: EngineReader;
 	readonly #target: Engine;
 	readonly #trees: number;
+	readonly #arena = new ByteArena(BATCH_BYTES);
 	/** The cursor: the first key of this tree that has not been copied. */
 	#tree: Tree = 0;
 	#next: Uint8Array = EMPTY_BYTES;
@@ -80,12 +82,12 @@ export class EngineCopy {
 		let bytes = 0;
 		let next = null as Uint8Array | null;
 		this.#source.read((view) =>
-			view.scan(tree, this.#next, null, (key, value) => {
+			skim(view, tree, this.#next, null, (key, value) => {
 				if (records.length >= BATCH_RECORDS || bytes >= BATCH_BYTES) {
 					next = copyBytes(key);
 					return false;
 				}
-				records.push({ tree, key: copyBytes(key), value: copyBytes(value) });
+				records.push({ tree, key: this.#arena.copy(key), value: this.#arena.copy(value) });
 				bytes += value.length;
 				return true;
 			}),
