@@ -91,6 +91,7 @@ export function openServices(
 	const rpc = createServices(
 		{
 			worker,
+			fileSizes: () => ({ fileBytes: 0, usedBytes: store.usedBytes() }),
 			storeSizes: () => ({ fileBytes: 0, usedBytes: store.usedBytes(), freeBytes: null }),
 			later,
 			randomId: () => BigInt(1 + dice.below(2 ** 31)),

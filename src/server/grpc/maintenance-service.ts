@@ -6,21 +6,21 @@ import type { ReadView } from '../../base/engine.ts';
 import { CODES, GRPC } from '../../base/error-codes.ts';
 import { ETCD_API_VERSION, ETCD_STORAGE_VERSION } from '../../base/version.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
-import { alarmText, decodeAlarm } from '../../protocol/etcdpb/alarm-codec.ts';
+import { alarmText, decodeAlarm, encodeAlarmResponse } from '../../protocol/etcdpb/alarm-codec.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { encodeHashKvResponse } from '../../protocol/etcdpb/kv-responses.ts';
 import { hexFromLong, longFromHex, longFromNumber } from '../../protocol/etcdpb/long-id.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import type { SnapshotExports } from '../../protocol/interfaces/snapshot-exports.ts';
 import type { RaftStatus } from '../../protocol/messages.ts';
-import { ALARM_ACTION, listAlarms } from '../../state/alarms/table.ts';
-import { proposerFor } from '../../state/auth/check-user.ts';
+import { ALARM_ACTION, alarmsOfKind, listAlarms } from '../../state/alarms/table.ts';
+import { checkAuthenticated } from '../../state/auth/check-user.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import { list } from '../../state/members/table.ts';
 import { findCompactionHash, LastCompactionHash } from '../../state/mvcc/compaction-hash.ts';
 import { HashKv, hashSmallTrees } from '../../state/mvcc/hash-kv.ts';
 import type { HashKvResult } from '../../state/mvcc/hash-record.ts';
-import { readStoreState } from '../../state/mvcc/store-state.ts';
+import { currentRevision, readStoreState } from '../../state/mvcc/store-state.ts';
 import type { Served } from '../auth/served-methods.ts';
 import { downgrade, downgradeInfo } from './downgrade-call.ts';
 import { failMalformed, failWithCode, headerAt, headerMessage, responderFor, type ServiceContext } from './service-context.ts';
@@ -92,7 +92,7 @@ function encodeStatus(context: ServiceContext, view: ReadView, raft: RaftStatus)
 	const members = list(view);
 	const leader = members.find((member) => member.slot === raft.leader);
 	const self = members.find((member) => member.slot === context.worker.selfSlot);
-	const sizes = context.storeSizes();
+	const sizes = context.fileSizes();
 	return StatusResponse.encode({
 		header: headerMessage(context, context.worker.revision),
 		version: ETCD_API_VERSION,
@@ -110,16 +110,29 @@ function encodeStatus(context: ServiceContext, view: ReadView, raft: RaftStatus)
 	}).finish();
 }
 
-/** All alarm actions, including GET, go through the Raft log. The store builds the response when it applies the command. */
+/** A list is a linearizable read, whereas etcd sends it through the Raft log. The store builds the responses of the other actions. */
 function alarm(context: ServiceContext, request: Uint8Array, call: RpcCall, identity: Identity): void {
+	const { worker, tables } = context;
 	const parsed = decodeAlarm(request);
 	if (parsed === null) {
 		failMalformed(call);
 		return;
 	}
-	const isProbe = parsed.action === ALARM_ACTION.get && identity.isCertificate === true;
-	const proposer = isProbe ? context.worker.reader.read((view) => proposerFor(context.tables.of(view), identity)) : identity;
-	context.worker.propose(COMMAND_KIND.alarm, request, responderFor(call), proposer);
+	if (parsed.action !== ALARM_ACTION.get) {
+		worker.propose(COMMAND_KIND.alarm, request, responderFor(call), identity);
+		return;
+	}
+	// The read can bring the deletion of the user, which the gate has not seen.
+	const respond = (view: ReadView): Uint8Array | number =>
+		checkAuthenticated(tables.of(view), identity) || encodeAlarmResponse(headerAt(context, currentRevision(view)), alarmsOfKind(view, parsed.alarm));
+	worker.awaitLinearizable((code) => {
+		const result = code || worker.reader.read(respond);
+		if (typeof result === 'number') {
+			failWithCode(call, result);
+		} else if (!call.isOver) {
+			call.succeed(result);
+		}
+	});
 }
 
 /** This member must be the leader, and the target must be a voter. The response is empty and has no header. */

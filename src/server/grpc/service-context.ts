@@ -43,6 +43,8 @@ export interface DiskGates {
 export interface ServicePorts {
 	readonly worker: ApiWorker;
 	readonly storeSizes: () => StoreSizes;
+	/** Cheaper than `storeSizes`, because it does not measure the disk. */
+	readonly fileSizes: () => Omit<StoreSizes, 'freeBytes'>;
 	/** Returns a positive 63-bit lease ID, for clients that do not choose one. */
 	readonly randomId: () => bigint;
 	/** Schedules work after a delay, never synchronously. Used for paging and polling. */

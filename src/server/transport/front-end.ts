@@ -229,13 +229,15 @@ function trafficOf({ urls, serves }: ListenerOptions): FrontEnd['served'] {
 	return urls.map((url) => ({ traffic, url }));
 }
 
-function makeContext(options: FrontEndOptions, { worker, storeSizes, diskGates, account, clock, migration, pools }: FrontEndPorts): ServiceContext {
+function makeContext(options: FrontEndOptions, ports: FrontEndPorts): ServiceContext {
+	const { worker, storeSizes, fileSizes, diskGates, account, clock, migration, pools } = ports;
 	const { maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes } = options;
 	const ids = makeHeaderIds(hexToId(options.clusterId), hexToId(options.memberId));
 	return {
 		worker,
 		tables: account.tables,
 		storeSizes,
+		fileSizes,
 		diskGates,
 		migration,
 		pools,

@@ -34,7 +34,8 @@ export async function prepareClientPort(context: ApiContext) {
 		if (workerId === 0 && config.apiWorkers > 1) {
 			await claimPorts(config.socketReusePort, clientClaimsOf(config));
 		}
-		const frontEnd = await openApiFrontEnd(options, { ...ports, ...features, storeSizes: () => readers.sizes() });
+		const sizes = { storeSizes: () => readers.sizes(), fileSizes: () => readers.fileSizes() };
+		const frontEnd = await openApiFrontEnd(options, { ...ports, ...features, ...sizes });
 		if (workerId === 0 && hasEphemeralPort(config)) {
 			for (const listener of frontEnd.served) {
 				logServing(listener, logger);

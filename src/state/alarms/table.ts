@@ -48,6 +48,11 @@ export function listAlarms(view: ReadView): readonly Alarm[] {
 	return alarms;
 }
 
+/** The kind 0 matches all alarms. */
+export function alarmsOfKind(view: ReadView, wanted: number): readonly Alarm[] {
+	return listAlarms(view).filter(({ kind }) => wanted === 0 || kind === wanted);
+}
+
 export function hasAlarm(view: ReadView, alarm: Alarm): boolean {
 	return view.get(TREE.alarms, keyOf(alarm)) !== null;
 }
@@ -83,7 +88,7 @@ function read(key: Uint8Array, bytes: Uint8Array): Alarm {
  */
 export function executeAlarm(view: WriteView, { action, memberId, alarm }: AlarmOperation): readonly Alarm[] {
 	if (action === ALARM_ACTION.get) {
-		return listAlarms(view).filter(({ kind }) => alarm === 0 || kind === alarm);
+		return alarmsOfKind(view, alarm);
 	}
 	if (!isAlarmKind(alarm)) {
 		return [];

@@ -118,6 +118,11 @@ interface PageCounts {
 	readonly lastPageNumber: number;
 }
 
+/** The typings of lmdb-js omit the native handle. */
+interface NativeTree {
+	readonly db: { stat(): PageCounts };
+}
+
 function pagesOf(tree: PageCounts): number {
 	return tree.treeBranchPageCount + tree.treeLeafPageCount + tree.overflowPages;
 }
@@ -241,7 +246,8 @@ export class LmdbReader implements EngineReader {
 		const environment = this.root.getStats() as PageCounts;
 		let pages = META_PAGES + pagesOf(environment);
 		for (const tree of this.trees) {
-			pages += pagesOf(tree.getStats() as PageCounts);
+			// getStats would read the environment's counts again for each tree. `stat` needs the transaction that the call above has started.
+			pages += pagesOf((tree as LmdbTree & NativeTree).db.stat());
 		}
 		return { fileBytes: (environment.lastPageNumber + 1) * PAGE_BYTES, usedBytes: pages * PAGE_BYTES };
 	}

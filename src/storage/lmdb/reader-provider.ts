@@ -43,6 +43,10 @@ export class LmdbReaders implements ReaderProvider {
 		return { ...sizes, freeBytes: withWalHeadroom(this.#headroom.measure(this.path, sizes), this.#walDirectory) };
 	}
 
+	fileSizes(): ReturnType<LmdbReader['sizes']> {
+		return must(this.#newest, 'an open generation').sizes();
+	}
+
 	/** See DiskState.usableBytes. Returns null at no cost if the last call of `sizes` found ample space. */
 	usableBytes(): number | null {
 		return this.#headroom.isAmple ? null : usableBytesAt(this.#storeDirectory, storeSizesOf(must(this.#newest, 'an open generation')));

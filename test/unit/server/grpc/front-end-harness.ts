@@ -83,6 +83,7 @@ export class FrontEndHarness {
 		const frontEnd: FrontEnd = await openApiFrontEnd(options, {
 			worker,
 			storeSizes,
+			fileSizes: storeSizes,
 			changes: changesOver(worker),
 			...(await workerPorts(worker)),
 			snapshots: { begin: () => () => {} },

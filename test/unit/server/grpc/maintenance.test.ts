@@ -42,6 +42,25 @@ test('maintenance: alarm: a raised alarm is listed with its member', async () =>
 	);
 });
 
+test('maintenance: alarm: a list is a linearizable read, and proposes nothing', async () => {
+	const before = harness.worker.linearizableReads;
+	await maintenance('Alarm');
+	assert.deepEqual([harness.worker.linearizableReads - before, harness.worker.proposed], [1, []]);
+});
+
+test('maintenance: alarm: a list fails if its linearizable read fails', async () => {
+	harness.worker.refusal = CODES.timeout.code;
+	assert.deepEqual(refusal(await maintenance('Alarm')), [CODES.timeout.grpc, CODES.timeout.text]);
+});
+
+test('maintenance: alarm: a list for one kind omits the other kinds', async () => {
+	await maintenance('Alarm', encodeRaise(OWN));
+	await maintenance('Alarm', encodeRaise({ kind: ALARM.corrupt, memberId: 0n }));
+	const { response } = await maintenance('Alarm', pb.AlarmRequest.encode({ alarm: ALARM.corrupt }).finish());
+	const kinds = pb.AlarmResponse.decode(response).alarms.map(({ alarm }) => alarm);
+	assert.deepEqual(kinds, [ALARM.corrupt]);
+});
+
 test('maintenance: alarm: a malformed request is rejected', async () => {
 	assert.equal((await maintenance('Alarm', Uint8Array.of(0x10))).status, GRPC.internal);
 });

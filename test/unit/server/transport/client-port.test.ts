@@ -315,6 +315,7 @@ test('client port: shutdown does not wait for calls that never end', async () =>
 	};
 	const ports = {
 		worker,
+		fileSizes: () => ({ fileBytes: 0, usedBytes: 0 }),
 		storeSizes: () => ({ fileBytes: 0, usedBytes: 0, freeBytes: null }),
 		changes: changesOver(worker),
 		...(await workerPorts(worker)),
