@@ -3,6 +3,7 @@
  * in a Host (the thread's actor loop). workers/thread.worker.ts runs this code as one long Piscina task, which lasts until the `end` request.
  */
 
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import type { Outbox } from '../../actors/actor.ts';
 import { EXIT_CODES } from '../../base/exit-codes.ts';
 import type { Metric } from '../../base/metric.ts';
@@ -17,7 +18,6 @@ import { useNativeChecksums } from '../../storage/fs/crc32.ts';
 import { toFailure } from '../failure.ts';
 import { collectRegularly } from '../garbage.ts';
 import { killProcess } from '../kill-process.ts';
-import { fairQueue } from '../scheduling/fair-queue.ts';
 import type { Self, ThreadTask } from './control.ts';
 import { type AnyActor, Host } from './host.ts';
 import { nameThread } from './thread-name.ts';
@@ -229,7 +229,7 @@ class ActorThread {
 			...[...this.#opened.keys()].map((key) => () => this.#opened.get(key)?.metrics?.() ?? []),
 		];
 		for (const source of sources) {
-			await new Promise<void>(fairQueue.add);
+			await nextIteration();
 			metrics.push(...(scope === 'all' ? source() : source().flatMap(forDashboard)));
 		}
 		return JSON.stringify(metrics);
