@@ -220,9 +220,10 @@ export class StoreGeneration {
 		const dirtied = this.#dirtiedSince() + this.engine.deferredBytes;
 		const elapsed = this.#options.now() - this.#begunAt;
 		const mayGrow = this.#options.defersCommits === true && elapsed < CHECKPOINT_MILLISECONDS_DEFERRED;
-		const usual = mayWait && this.#durable !== null ? CHECKPOINT_MILLISECONDS_MAX : CHECKPOINT_MILLISECONDS;
+		const usual = mayWait ? CHECKPOINT_MILLISECONDS_MAX : CHECKPOINT_MILLISECONDS;
 		const interval = dirtied >= (mayGrow ? CHECKPOINT_BYTES_DEFERRED : CHECKPOINT_BYTES) ? CHECKPOINT_MILLISECONDS_MIN : usual;
-		return (dirtied > 0 && elapsed >= interval) || this.#needsSpace;
+		// A defragmentation ends only with the first checkpoint of its copy.
+		return (dirtied > 0 && (elapsed >= interval || this.#durable === null)) || this.#needsSpace;
 	}
 
 	startCheckpoint(point: AppliedPoint, done: (point: AppliedPoint) => void, gate: CheckpointGate = (proceed) => proceed()): boolean {

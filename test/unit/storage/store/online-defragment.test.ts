@@ -111,6 +111,11 @@ it('store: defragment: until the copy is checkpointed, the former generation is 
 	assert.deepEqual([digest(store.engine), store.checkpointed], [wanted, pointAt(2)]);
 });
 
+it('store: defragment: the first checkpoint of the copy is due at once', async () => {
+	await copyUntilSwitched();
+	assert.equal(store.isCheckpointDue(true), true);
+});
+
 it('store: defragment: a synchronous checkpoint after the switch is what recovery finds', async () => {
 	const wanted = await copyUntilSwitched();
 	store.checkpointNow(pointAt(3));
