@@ -6,14 +6,19 @@ import { LAUNCHER } from '../harness/member.ts';
 import { keysOf, parseOptions, someOf, text } from '../harness/options.ts';
 import { resultPath, setUp } from '../harness/report.ts';
 import { aligned } from '../harness/sample.ts';
+import { sweepJobs } from '../jobs/sweep.ts';
+import { JOB_NAMES } from '../jobs/table.ts';
 import { RUN_OPTIONS, selectCases } from '../runner/case.ts';
 import { runCases } from '../runner/run-cases.ts';
-import { baselineFolder } from '../runner/systems.ts';
+import { baselineFolder, RELEASES, serversOf } from '../runner/systems.ts';
 import { OPTIONAL_CASES, suiteCases } from './cases.ts';
-import { cellsOf, conclude, judge } from './regressions.ts';
+import { cellsOf, conclude, judge, RUNS_MIN } from './regressions.ts';
 
 const RESULTS = resultPath('suite');
-const CASE_NAMES = keysOf(suiteCases(null));
+/** The jobs of `load jobs` have clusters of their own, so the runner of cases does not run them. */
+const JOBS_CASE = 'jobs';
+const WARM_UPS = 2;
+const CASE_NAMES = [...keysOf(suiteCases(null)), JOBS_CASE];
 const USUAL_CASES = CASE_NAMES.filter((name) => !OPTIONAL_CASES.includes(name));
 const OPTIONS = {
 	cases: someOf(CASE_NAMES, USUAL_CASES.join(',')),
@@ -36,6 +41,11 @@ export async function benchSuite(args: readonly string[]): Promise<void> {
 	};
 	report.save({ versions });
 	await runCases(cases, options, report);
+	if (options.cases.includes(JOBS_CASE) && steps === null) {
+		const compared = await Promise.all((systems ?? RELEASES).map(async (name) => ({ name, system: (await serversOf(name, options)).system })));
+		const sweep = { jobs: JOB_NAMES, systems: compared, runs: options.runs ?? RUNS_MIN, warmUps: WARM_UPS, size: scale, dataRoot: options.dataRoot };
+		report.failures.push(...(await sweepJobs(report, sweep)));
+	}
 	report.progress.print(aligned(judge(report).map(cellsOf)));
 	report.finish();
 	const { text: conclusion, exitCode } = conclude(report, versions.baseline);

@@ -21,6 +21,7 @@ const WIDER_TOLERANCES: Readonly<Partial<Record<Figure, number>>> = {
 	eventP99: 1.5,
 	longestGap: 1.5,
 	list: 1.25,
+	time: 1.25,
 	memory: 1.25,
 };
 
