@@ -27,6 +27,7 @@ export const open: OpenActor<'watch'> = async ({ config, self, workerId, facts, 
 	const actor = new WatchActor(
 		{
 			ids: makeHeaderIds(hexToId(self.clusterId), hexToId(self.memberId)),
+			apiWorkers: config.apiWorkers,
 			generation: facts.generation,
 			progressTicks: ticksOf(config.heartbeatInterval)(config.watchProgressNotifyInterval),
 			fragmentBytes: config.maxRequestBytes + FRAGMENT_OVERHEAD_BYTES,

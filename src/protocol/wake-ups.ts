@@ -15,6 +15,8 @@ export function wakesReceiver(message: AnyMessage): boolean {
 	switch (message.kind) {
 		case 'settled':
 			return message.requestIds.length > 0 || message.isUrgent;
+		case 'changed':
+			return message.records.length > 0;
 		case 'persisted':
 		case 'promised':
 		case 'rtt_measured':

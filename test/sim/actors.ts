@@ -144,6 +144,7 @@ function openWatch({ memberContext, store }: ActorContext, mailbox: Mailbox): Wa
 	const environment = requireStore(store);
 	const options = {
 		ids: makeHeaderIds(hexToId(CLUSTER_ID), hexToId(memberContext.id)),
+		apiWorkers: memberContext.plan.lanes,
 		generation: environment.generation,
 		progressTicks: ticksOf(1_000),
 		fragmentBytes: FRAGMENT_BYTES,

@@ -4,10 +4,14 @@
  *
  * A limited number of catch-ups run round-robin. Part of that capacity is reserved for watchers that are only slightly behind, so that a reconnecting
  * client does not wait for clients that read the whole history. If no catch-up is available, the watcher is queued.
+ *
+ * After a reconnection, watchers resume at similar revisions, but arrive one by one. A catch-up therefore rewinds for a watcher that it has passed,
+ * which costs less than a second catch-up. It then pauses briefly, because etcd's client sends its next watch only after the last one was created.
  */
 import { assert } from '../../base/assert.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { WATCH_CATCH_UP_WATCHERS_MAX, WATCH_CATCH_UPS_MAX, WATCH_FAR_CATCH_UPS_MAX, WATCH_SLICE_BYTES } from '../../base/limits.ts';
+import type { Executor } from '../../protocol/interfaces/executor.ts';
 import { readHistoryGap } from '../../state/mvcc/history-gap.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { readSlice, type Slice } from '../../state/watch/history-slice.ts';
@@ -39,6 +43,9 @@ interface CatchUp {
 	readonly isFar: boolean;
 	/** The first revision of the next slice. */
 	position: number;
+	/** The revisions that it may still rewind. This starts at its initial lag, so rewinding at most doubles the history that it reads. */
+	rewindBudget: number;
+	isPaused: boolean;
 	/** Set while the revision before `position` is large and is being distributed. */
 	large: LargeRevision | null;
 }
@@ -52,17 +59,19 @@ const CREDIT_CHECK_WATCHERS_MAX = 4;
 export class CatchUps {
 	readonly #sliceRecords: number;
 	readonly #feed: CatchUpFeed;
+	readonly #timer: Executor;
 	/** In round-robin order. */
 	readonly #catchUps: CatchUp[] = [];
 	readonly #waiting = new Set<Watcher>();
 
-	constructor(sliceRecords: number, feed: CatchUpFeed) {
+	constructor(sliceRecords: number, feed: CatchUpFeed, timer: Executor) {
+		this.#timer = timer;
 		this.#sliceRecords = sliceRecords;
 		this.#feed = feed;
 	}
 
 	get isIdle(): boolean {
-		return this.#catchUps.length === 0;
+		return this.#catchUps.every(({ isPaused }) => isPaused);
 	}
 
 	/** The lowest revision that a catch-up or a queued watcher has yet to read, or infinity if there is none. */
@@ -81,7 +90,8 @@ export class CatchUps {
 			this.#feed.makeLive(watcher);
 			return;
 		}
-		const catchUp = this.#catchUps.find((each) => this.#canJoin(each, watcher.next)) ?? this.#begin(watcher.next, liveRevision);
+		const { next } = watcher;
+		const catchUp = this.#catchUps.find((each) => this.#canJoin(each, next)) ?? this.#maybeRewind(next) ?? this.#begin(next, liveRevision);
 		if (catchUp === null) {
 			this.#waiting.add(watcher);
 		} else {
@@ -95,10 +105,11 @@ export class CatchUps {
 	}
 
 	step(): void {
-		const catchUp = this.#catchUps.shift();
+		const catchUp = this.#catchUps.find(({ isPaused }) => !isPaused);
 		if (catchUp === undefined) {
 			return;
 		}
+		this.#catchUps.splice(this.#catchUps.indexOf(catchUp), 1);
 		this.#advance(catchUp);
 		if (catchUp.large !== null || (catchUp.index.size > 0 && catchUp.position <= this.#feed.liveRevision)) {
 			this.#catchUps.push(catchUp);
@@ -125,13 +136,34 @@ export class CatchUps {
 		}
 	}
 
+	/** Returns null if no catch-up can rewind to `position`. */
+	#maybeRewind(position: number): CatchUp | null {
+		const catchUp = this.#catchUps.find((each) => canRewind(each, position));
+		if (catchUp === undefined) {
+			return null;
+		}
+		if (!catchUp.isPaused) {
+			// Invariant: no watcher receives an event twice. Delivery skips the events before a watcher's `next`.
+			for (const watcher of catchUp.index.watchers()) {
+				watcher.next = Math.max(watcher.next, catchUp.position);
+			}
+			catchUp.isPaused = true;
+			this.#timer.run(() => {
+				catchUp.isPaused = false;
+			});
+		}
+		catchUp.rewindBudget -= catchUp.position - position;
+		catchUp.position = position;
+		return catchUp;
+	}
+
 	#begin(position: number, liveRevision: number): CatchUp | null {
 		const isFar = liveRevision - position >= this.#sliceRecords;
 		const isFull = isFar && this.#catchUps.filter((each) => each.isFar).length >= WATCH_FAR_CATCH_UPS_MAX;
 		if (isFull || this.#catchUps.length >= WATCH_CATCH_UPS_MAX) {
 			return null;
 		}
-		const catchUp = { index: new WatchIndex(), isFar, position, large: null };
+		const catchUp = { index: new WatchIndex(), isFar, position, rewindBudget: liveRevision - position, isPaused: false, large: null };
 		this.#catchUps.push(catchUp);
 		return catchUp;
 	}
@@ -188,4 +220,8 @@ export class CatchUps {
 	#canJoin(catchUp: CatchUp, position: number): boolean {
 		return position >= catchUp.position && position < catchUp.position + this.#sliceRecords && catchUp.index.size < WATCH_CATCH_UP_WATCHERS_MAX;
 	}
+}
+
+function canRewind({ index, position, rewindBudget, large }: CatchUp, to: number): boolean {
+	return to < position && position - to <= rewindBudget && large === null && index.size < WATCH_CATCH_UP_WATCHERS_MAX;
 }

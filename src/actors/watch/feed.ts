@@ -7,6 +7,7 @@ import { assert } from '../../base/assert.ts';
 import type { EngineReader, ReadView } from '../../base/engine.ts';
 import { WATCH_REVISION_BYTES_MAX, WATCH_REVISION_RECORDS_MAX, WATCH_SLICE_BYTES } from '../../base/limits.ts';
 import { encodeWatchCompacted } from '../../protocol/etcdpb/watch-responses.ts';
+import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { ReaderProvider } from '../../protocol/interfaces/reader-provider.ts';
 import { MESSAGE_PAGE_BYTES } from '../../protocol/interfaces/streamed-message.ts';
 import type { Changed } from '../../protocol/messages.ts';
@@ -46,6 +47,8 @@ export interface FeedParts {
 	readonly streams: WatchStreams;
 	readonly delivery: WatchDelivery;
 	readonly meter: WatchMeter;
+	/** Ends the pause of a catch-up. */
+	readonly timer: Executor;
 }
 
 /** The source of a watch actor's events. */
@@ -110,7 +113,7 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 		this.streamed = new StreamedResponses(this.#pageLimits, this.#streamedPorts);
 		this.#sliceRecords = sliceRecords;
 		this.#parts = parts;
-		this.#catchUps = new CatchUps(sliceRecords, this);
+		this.#catchUps = new CatchUps(sliceRecords, this, parts.timer);
 	}
 
 	get visibleRevision(): number {

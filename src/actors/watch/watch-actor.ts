@@ -38,6 +38,7 @@ import { type NotifyStore, Subscription, type WatchRequest } from './subscriptio
 
 export interface WatchOptions extends FeedOptions, DeliveryOptions {
 	readonly ids: HeaderIds;
+	readonly apiWorkers: number;
 	/** The number of the store directory (generation) to open at startup. */
 	readonly generation: number;
 	/** Ticks between progress notifications for an idle `progress_notify` watcher. */
@@ -55,7 +56,7 @@ export interface WatchPorts {
 	readonly readers: ReaderProvider;
 	/** Runs the tasks that serve lagging watchers. */
 	readonly executor: Executor;
-	/** Runs its work after BATCH_INTERVAL_MILLISECONDS (batching.ts). If null, events are never held. */
+	/** Runs its work after BATCH_INTERVAL_MILLISECONDS (batching.ts). If null, events are never held, and catch-ups do not pause. */
 	readonly batchTimer: Executor | null;
 	readonly clock: Clock;
 	/** The source of events. If null, it is the store's history. */
@@ -94,8 +95,9 @@ export class WatchActor implements Actor<'watch'> {
 		const header = { ids: options.ids, revision: 0, term: 0 };
 		this.#delivery = new WatchDelivery(options, header, { streams: this.#streams, batchTimer: ports.batchTimer });
 		this.#progress = new WatchProgressTimer(options.progressTicks);
-		this.#subscription = ports.notifyStore === null ? null : new Subscription(ports.notifyStore);
-		const parts = { readers: ports.readers, streams: this.#streams, delivery: this.#delivery, meter: this.#meter };
+		this.#subscription = ports.notifyStore === null ? null : new Subscription(options.apiWorkers, ports.notifyStore);
+		const timer = ports.batchTimer ?? ports.executor;
+		const parts = { readers: ports.readers, streams: this.#streams, delivery: this.#delivery, meter: this.#meter, timer };
 		this.#feed = ports.history?.(parts) ?? new WatchFeed(options, parts, ports.pins);
 		this.#scheduleCatchUp = schedulerOf(ports.executor, () => {
 			// This task serves only the lagging watchers. endIteration() serves the live ones.
@@ -179,6 +181,11 @@ export class WatchActor implements Actor<'watch'> {
 	/** True while a client's progress request awaits its response. */
 	get hasProgressRequests(): boolean {
 		return this.#progress.hasRequests;
+	}
+
+	/** Without watchers, the store's reports of LMDB commits can wait for the next request or tick. */
+	awaitsProgress(): boolean {
+		return this.#streams.watchers > 0;
 	}
 
 	endIteration(): void {

@@ -94,6 +94,7 @@ export class ProxyWatches implements Watches {
 		this.#actor = new WatchActor(
 			{
 				ids: makeHeaderIds(0n, 0n),
+				apiWorkers: 1,
 				generation: 0,
 				progressTicks: PROGRESS_TICKS,
 				fragmentBytes: FRAGMENT_BYTES,

@@ -119,7 +119,7 @@ export class WatchHarness {
 	constructor(
 		options: Partial<WatchOptions> = {},
 		before: (subject: Subject) => void = () => {},
-		{ engine, ...ports }: Partial<Pick<WatchPorts, 'notifyStore' | 'pins' | 'clock'>> & { readonly engine?: Engine } = {},
+		{ engine, ...ports }: Partial<Pick<WatchPorts, 'notifyStore' | 'pins' | 'clock' | 'batchTimer'>> & { readonly engine?: Engine } = {},
 	) {
 		this.subject = new Subject(undefined, engine);
 		this.#engines = new Map([[1, this.subject.engine]]);
@@ -127,6 +127,7 @@ export class WatchHarness {
 		this.actor = new WatchActor(
 			{
 				ids: makeHeaderIds(0xc1n, 0xa1n),
+				apiWorkers: 2,
 				generation: 1,
 				progressTicks: 10,
 				fragmentBytes: 2 ** 20,

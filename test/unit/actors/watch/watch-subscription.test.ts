@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { put, WatchHarness } from './watch-harness.ts';
 
-function subscribingHarness() {
+function subscribingHarness(options = {}) {
 	const notifications = [];
-	return { harness: new WatchHarness({}, () => {}, { notifyStore: (kind) => notifications.push(kind) }), notifications };
+	return { harness: new WatchHarness(options, () => {}, { notifyStore: (kind) => notifications.push(kind) }), notifications };
 }
 
 test('watch: subscription: a watcher from the current revision does not get a write that another API worker already acknowledged', () => {
@@ -72,4 +72,37 @@ test('watch: subscription: it ends at the first tick without watchers', () => {
 	harness.actor.tick();
 	harness.actor.tick();
 	assert.deepEqual([before, notifications], [['subscribe'], ['subscribe', 'unsubscribe']]);
+});
+
+/** The store has applied a write, which the member's only API worker has acknowledged. The watch actor has not received the write yet. */
+function createAfterAcknowledgedWrite() {
+	const { harness, notifications } = subscribingHarness({ apiWorkers: 1 });
+	harness.create(1, 'other');
+	harness.iterate();
+	harness.send({ kind: 'subscribed' });
+	harness.commitSilently(put('k', 'before'));
+	harness.create(2, 'k');
+	harness.iterate();
+	return { harness, notifications };
+}
+
+test('watch: subscription: with one API worker, a later watcher is created without a message to the store', () => {
+	const { harness, notifications } = createAfterAcknowledgedWrite();
+	assert.deepEqual([harness.received(2).length, notifications], [1, ['subscribe']]);
+});
+
+test('watch: subscription: with one API worker, a watcher does not get a write that was acknowledged before it', () => {
+	const { harness } = createAfterAcknowledgedWrite();
+	harness.changed();
+	harness.commit(put('k', 'after'));
+	harness.settle();
+	const values = harness.received(2).flatMap(({ events }) => events.map(({ value }) => value));
+	assert.deepEqual(values, ['after']);
+});
+
+test('watch: subscription: every message wakes the actor only while it has watchers', () => {
+	const harness = new WatchHarness();
+	const before = harness.actor.awaitsProgress();
+	harness.create(1, 'k');
+	assert.deepEqual([before, harness.actor.awaitsProgress()], [false, true]);
 });
