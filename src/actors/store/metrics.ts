@@ -9,6 +9,7 @@ import type { Clock } from '../../protocol/interfaces/clock.ts';
 import type { LeaseChange } from '../../state/lease/execute.ts';
 import { KeyspaceCounts } from '../../state/mvcc/keyspace-counts.ts';
 import type { CompressionTotals } from '../../state/mvcc/store-state.ts';
+import type { Tenant } from '../../state/tenants/tenant.ts';
 import { totalsOf } from '../../state/usage/folder-totals.ts';
 import { largestFolders } from '../../state/usage/largest-folders.ts';
 import type { SpaceMap } from '../../state/usage/space-map.ts';
@@ -43,6 +44,7 @@ export class StoreMeter {
 	readonly swept = { dropped: 0 };
 	readonly applies = new ApplyTimes();
 	leasesExpired = 0;
+	tenants: readonly Tenant[] = [];
 	readonly #clock: Clock;
 	readonly #applySeconds = new Histogram(BUCKETS.from100usTo52s);
 	readonly #batchEntries = new Histogram(exponentialBounds(1, 2, 14));
@@ -104,6 +106,7 @@ export class StoreMeter {
 			compressionMetrics(stats.compression),
 			this.#applyMetrics(stats),
 			v2Metrics(v2),
+			this.tenants.length === 0 ? [] : this.#tenantMetrics(),
 			counter('quorate_disk_write_back_behind_seconds_total', BEHIND_HELP, stats.writeBackBehindSeconds),
 		];
 		return parts.flat();
@@ -123,6 +126,15 @@ export class StoreMeter {
 			...rows.map(([name, help, value]) => counter(`etcd_debugging_mvcc_${name}_total`, `${help} Same as etcd_mvcc_${name}_total.`, value)),
 			gauge('etcd_debugging_mvcc_keys_total', 'Number of keys. Rises after startup until the initial count completes.', this.space.map.folders.keys),
 			gauge('etcd_debugging_mvcc_total_put_size_in_bytes', 'Total size of the keys and values written by puts.', putBytes),
+		];
+	}
+
+	#tenantMetrics(): readonly Metric[] {
+		const each = (what: 'keys' | 'bytes') =>
+			this.tenants.map(({ name, prefix }) => ({ labels: { tenant: name }, value: this.space.watched.of(prefix)?.[what] ?? 0 }));
+		return [
+			gauge('quorate_tenant_keys', 'Number of keys, by tenant.', each('keys')),
+			gauge('quorate_tenant_bytes', "Size of a tenant's keys and values, in bytes.", each('bytes')),
 		];
 	}
 

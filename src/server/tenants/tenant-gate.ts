@@ -5,7 +5,8 @@
 
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import type { ReadView } from '../../base/engine.ts';
-import { counter, gauge, type Metric } from '../../base/metric.ts';
+import { CODES } from '../../base/error-codes.ts';
+import { counter, type Metric } from '../../base/metric.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
 import type { TenantRequests } from '../../protocol/thread-messages.ts';
@@ -16,16 +17,17 @@ import type { Identity } from '../../state/auth/identity.ts';
 import { LEASES } from '../../state/mvcc/lease-tree.ts';
 import type { Operation, PutOperation } from '../../state/mvcc/operations.ts';
 import { type NextTime, RequestRate } from '../../state/tenants/request-rate.ts';
-import { LIMIT_NAMES, type LimitName, type StoredTenant } from '../../state/tenants/tenant.ts';
+import { commitThresholdOf, LIMIT_NAMES, type LimitName, type StoredTenant } from '../../state/tenants/tenant.ts';
 import { listTenants } from '../../state/tenants/tenant-tree.ts';
-import { readWatched } from '../../state/usage/watched-prefixes.ts';
+import { exceeds, readWatched } from '../../state/usage/watched-prefixes.ts';
 import type { GatedRequest } from '../grpc/gated-request.ts';
+import { failWithCode } from '../grpc/service-context.ts';
 import { exactGrowth, type Growth, growthIfNew, largestGrowth, NO_GROWTH, putsOf } from './growth.ts';
 import { failForTenant, RATE_WAIT_SECONDS_MAX, secondsToRefusal, type TenantRefusal } from './refusals.ts';
 import { TenantIndex } from './tenant-index.ts';
 
 export interface TenantGatePorts {
-	readonly worker: Pick<ApiWorker, 'reader' | 'tenantChanges'>;
+	readonly worker: Pick<ApiWorker, 'reader' | 'tenantChanges' | 'awaitApplied'>;
 	readonly tables: AuthTableCache;
 	readonly workers: WorkerGroup;
 	/** Shared by all workers. */
@@ -112,7 +114,7 @@ export class TenantGate {
 	}
 
 	/** Checks the puts among the operations against the quotas of the tenants that own their keys, and reserves what they may add. */
-	admitPuts(request: GatedRequest, identity: Identity, operations: readonly Operation[]): void {
+	admitPuts(request: GatedRequest, identity: Identity, operations: readonly Operation[], hasWaited = false): void {
 		const owners = new Set(putsOf(operations).flatMap(({ key }) => this.#index.ofKey(key)));
 		const limited = [...owners].filter(({ tenant: { limits } }) => limits.bytes !== null || limits.keys !== null);
 		if (limited.length === 0 || this.isRoot(identity)) {
@@ -121,7 +123,13 @@ export class TenantGate {
 		}
 		const growths = new Map<TenantUsage, Growth>();
 		for (const use of limited) {
-			const growth = this.#ports.worker.reader.read((view) => this.#growthWithin(view, use, operations));
+			const growth = this.#ports.worker.reader.read((view) => this.#growthWithin(view, use, operations, hasWaited));
+			if (growth === null) {
+				this.#ports.worker.awaitApplied((code) =>
+					code === CODES.ok.code ? this.admitPuts(request, identity, operations, true) : failWithCode(request, code),
+				);
+				return;
+			}
 			if (typeof growth === 'string') {
 				failForTenant(request, this.#refuse(use, growth));
 				return;
@@ -166,18 +174,14 @@ export class TenantGate {
 	}
 
 	metrics(): readonly Metric[] {
-		const states = this.states();
-		if (states.length === 0) {
+		if (!this.isOn) {
 			return [];
 		}
-		const each = (name: 'keys' | 'bytes') => states.map((state) => ({ labels: { tenant: state.use.tenant.name }, value: state[name] }));
-		const admitted = states.map(({ use }) => ({ labels: { tenant: use.tenant.name }, value: use.requests }));
-		const refused = states.flatMap(({ use }) =>
+		const admitted = this.#all.map((use) => ({ labels: { tenant: use.tenant.name }, value: use.requests }));
+		const refused = this.#all.flatMap((use) =>
 			LIMIT_NAMES.map((limit) => ({ labels: { tenant: use.tenant.name, limit }, value: use.refused[limit] })),
 		);
 		return [
-			gauge('quorate_tenant_keys', 'Number of keys, by tenant.', each('keys'), 'max'),
-			gauge('quorate_tenant_bytes', "Size of a tenant's keys and values, in bytes.", each('bytes'), 'max'),
 			counter('quorate_tenant_requests_total', 'Requests admitted by this member, by tenant.', admitted),
 			counter('quorate_tenant_refused_total', 'Requests rejected by this member, by tenant and limit.', refused),
 		];
@@ -227,18 +231,27 @@ export class TenantGate {
 		return user !== '' && this.#ports.worker.reader.read((view) => this.#ports.tables.of(view).grantsOf(user)?.isRoot === true);
 	}
 
-	/** Returns the growth to reserve, or the limit that it would exceed. Overwritten keys are looked up only near the quota. */
-	#growthWithin(view: ReadView, use: TenantUsage, operations: readonly Operation[]): Growth | keyof Growth {
+	/**
+	 * Returns the growth to reserve, or the limit that it would exceed. Overwritten keys are looked up only near the quota. Returns null if the result
+	 * depends on writes that may not be committed to LMDB yet.
+	 */
+	#growthWithin(view: ReadView, use: TenantUsage, operations: readonly Operation[], hasWaited: boolean): Growth | keyof Growth | null {
 		const { limits, prefix } = use.tenant;
-		const counted = readWatched(view, prefix) ?? NO_GROWTH;
+		const stored = readWatched(view, prefix) ?? NO_GROWTH;
+		const threshold = commitThresholdOf(limits);
+		const isExact = hasWaited || exceeds(stored, threshold);
+		const counted = isExact ? stored : threshold;
 		const remaining = {
-			keys: (limits.keys ?? Number.POSITIVE_INFINITY) - counted.keys - use.pendingKeys,
-			bytes: (limits.bytes ?? Number.POSITIVE_INFINITY) - counted.bytes - use.pendingBytes,
+			keys: limits.keys === null ? Number.POSITIVE_INFINITY : limits.keys - counted.keys - use.pendingKeys,
+			bytes: limits.bytes === null ? Number.POSITIVE_INFINITY : limits.bytes - counted.bytes - use.pendingBytes,
 		};
 		const isOwned = ({ key }: PutOperation): boolean => this.#index.ofKey(key).includes(use);
 		const bound = largestGrowth(operations, (put) => (isOwned(put) ? growthIfNew(put) : NO_GROWTH));
-		if (bound.keys <= remaining.keys && bound.bytes <= remaining.bytes) {
+		if (!exceeds(bound, remaining)) {
 			return bound;
+		}
+		if (!isExact) {
+			return null;
 		}
 		const growth = largestGrowth(operations, (put) => (isOwned(put) ? exactGrowth(view, put) : NO_GROWTH));
 		// A tenant that is already over its limit may still make writes that add nothing.

@@ -38,7 +38,17 @@ const TENANT_NAME_BYTES_MAX = 64;
 const TENANT_PREFIX_BYTES_MAX = 1_024;
 /** Maximum length of the user or role name. The user or role need not exist yet. */
 const PRINCIPAL_BYTES_MAX = 1_024;
+const THRESHOLD = { share: 0.9, marginKeys: 1_000, marginBytes: 2 * 2 ** 20 } as const;
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
+
+/**
+ * The usage above which every write of a tenant is committed to LMDB, where the API workers check the limits. At or below it, the counts in LMDB may
+ * lag, but the true counts are at or below it too. The margin is large, because writes that do not fit into it must wait for an LMDB commit.
+ */
+export function commitThresholdOf({ keys, bytes }: TenantLimits): { readonly keys: number; readonly bytes: number } {
+	const share = (limit: number | null): number => (limit ?? Number.POSITIVE_INFINITY) * THRESHOLD.share;
+	return { keys: share(keys) - THRESHOLD.marginKeys, bytes: share(bytes) - THRESHOLD.marginBytes };
+}
 
 /** Returns an error message that names the field, its value and the rule, or null if the tenant is valid. */
 export function validateTenant({ name, prefix, user, role, limits }: Tenant): string | null {

@@ -92,6 +92,12 @@ export class WatchedPrefixes implements KeyObserver {
 		return found === null || found.next !== null ? null : { keys: found.keys, bytes: found.bytes };
 	}
 
+	/** True if keys under the prefix have changed since `save`, and the counts exceed `bounds` now or did so then. */
+	hasChangedAbove(view: ReadView, prefix: Uint8Array, bounds: LiveCounts): boolean {
+		const found = this.#find(prefix);
+		return found !== null && !found.isSaved && (exceeds(found, bounds) || exceeds(readWatched(view, prefix) ?? found, bounds));
+	}
+
 	/** Starts tracking the prefix. */
 	watch(view: ReadView, prefix: Uint8Array): void {
 		assert(prefix.length <= WATCHED_PREFIX_BYTES_MAX, () => `tracked prefix of ${prefix.length} bytes is too long`);
@@ -191,6 +197,10 @@ export function readWatched(view: ReadView, prefix: Uint8Array): LiveCounts | nu
 	const key = rowKey(prefix);
 	const row = view.get(TREE.meta, key);
 	return row === null ? null : decodeRow(key, row);
+}
+
+export function exceeds(counts: LiveCounts, bounds: LiveCounts): boolean {
+	return counts.keys > bounds.keys || counts.bytes > bounds.bytes;
 }
 
 function rowKey(prefix: Uint8Array): Uint8Array {

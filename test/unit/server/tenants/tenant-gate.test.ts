@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Index } from '../../../../src/base/brand.ts';
+import { CODES } from '../../../../src/base/error-codes.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { refusalText } from '../../../../src/server/tenants/refusals.ts';
 import { TenantGate } from '../../../../src/server/tenants/tenant-gate.ts';
@@ -10,6 +11,7 @@ import { ANONYMOUS, type Identity } from '../../../../src/state/auth/identity.ts
 import { LEASES } from '../../../../src/state/mvcc/lease-tree.ts';
 import { encodeTenant, type TenantLimits } from '../../../../src/state/tenants/tenant.ts';
 import { executeTenant } from '../../../../src/state/tenants/tenant-tree.ts';
+import { WatchedPrefixes } from '../../../../src/state/usage/watched-prefixes.ts';
 import { probeGate } from '../../../support/fakes/gated-request.ts';
 import { openWorkerPair } from '../../../support/fakes/worker-pair.ts';
 import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
@@ -22,7 +24,8 @@ const ROOT: Identity = { user: 'root', revision: 9 };
 /** Opens a gate on a store in which auth is enabled and alice has the role a. */
 function open() {
 	const engine = new MemoryEngine(STORE_TREE_NAMES);
-	const worker = { reader: engine, tenantChanges: 0 };
+	const commits: ((code: number) => void)[] = [];
+	const worker = { reader: engine, tenantChanges: 0, awaitApplied: (done) => commits.push(done) };
 	const clock = { seconds: 0 };
 	const waiting: { readonly milliseconds: number; readonly work: () => void }[] = [];
 	const later = (milliseconds: number, work: () => void): void => void waiting.push({ milliseconds, work });
@@ -45,7 +48,7 @@ function open() {
 	};
 	const [workers, other] = openWorkerPair();
 	const ports = { worker, workers, tables: new AuthTableCache(), clock: () => clock.seconds, later };
-	return { engine, clock, waiting, set, gate: new TenantGate(ports), ofOtherWorker: new TenantGate({ ...ports, workers: other }) };
+	return { engine, commits, clock, waiting, set, gate: new TenantGate(ports), ofOtherWorker: new TenantGate({ ...ports, workers: other }) };
 }
 
 /** Returns what happens to a request: "now", "later", or the error text. */
@@ -132,6 +135,44 @@ test('api: tenants: in-flight puts count until they complete', () => {
 	assert.equal(first.outcome, 'passed');
 	first.end();
 	assert.equal(admit(ANONYMOUS, '/a/3').outcome, 'passed');
+});
+
+/** Sends `count` puts for a tenant that has no keys in LMDB and a limit of 10,000. Up to 8,000 keys may be uncommitted. */
+function admitFarFromLimit(count: number) {
+	const world = open();
+	world.set('a', {}, { keys: 10_000 });
+	assert.equal(world.gate.isOn, true);
+	const puts = Array.from({ length: count }, (_, i) => ({ kind: 'put', key: bytes(`/a/${i}`), value: bytes('x') }));
+	return { ...world, probe: probeGate((request) => world.gate.admitPuts(request, ANONYMOUS, puts)) };
+}
+
+test('api: tenants: a write waits for an LMDB commit only if uncommitted writes could make it exceed a limit', () => {
+	assert.deepEqual([admitFarFromLimit(2_000).probe.outcome, admitFarFromLimit(2_001).probe.outcome], ['passed', 'waiting']);
+});
+
+for (const [keys, outcome] of [
+	[7_000, 'passed'],
+	[7_001, 'refused'],
+] as const) {
+	test(`api: tenants: a write of 3,000 keys is ${outcome} if the LMDB commit reveals ${keys} of 10,000`, () => {
+		const { engine, commits, probe } = admitFarFromLimit(3_000);
+		engine.write((view) => {
+			const watched = new WatchedPrefixes();
+			watched.watch(view, bytes('/a/'));
+			for (let i = 0; i < keys; i++) {
+				watched.changed(bytes('/a/earlier'), 1, 1);
+			}
+			watched.save(view, 1);
+		});
+		commits[0](CODES.ok.code);
+		assert.equal(probe.outcome, outcome);
+	});
+}
+
+test('api: tenants: a write is refused if its wait for an LMDB commit fails', () => {
+	const { commits, probe } = admitFarFromLimit(3_000);
+	commits[0](CODES.too_many_requests.code);
+	assert.equal(probe.message, CODES.too_many_requests.text);
 });
 
 test('api: tenants: lease IDs encode their tenant, so that all members count the same leases', () => {
