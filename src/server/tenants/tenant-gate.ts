@@ -5,7 +5,7 @@
 
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import type { ReadView } from '../../base/engine.ts';
-import { CODES } from '../../base/error-codes.ts';
+import { CODES, codeRow } from '../../base/error-codes.ts';
 import { counter, type Metric } from '../../base/metric.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
@@ -21,7 +21,6 @@ import { commitThresholdOf, LIMIT_NAMES, type LimitName, type StoredTenant } fro
 import { listTenants } from '../../state/tenants/tenant-tree.ts';
 import { exceeds, readWatched } from '../../state/usage/watched-prefixes.ts';
 import type { GatedRequest } from '../grpc/gated-request.ts';
-import { failWithCode } from '../grpc/service-context.ts';
 import { exactGrowth, type Growth, growthIfNew, largestGrowth, NO_GROWTH, putsOf } from './growth.ts';
 import { failForTenant, RATE_WAIT_SECONDS_MAX, secondsToRefusal, type TenantRefusal } from './refusals.ts';
 import { TenantIndex } from './tenant-index.ts';
@@ -125,9 +124,10 @@ export class TenantGate {
 		for (const use of limited) {
 			const growth = this.#ports.worker.reader.read((view) => this.#growthWithin(view, use, operations, hasWaited));
 			if (growth === null) {
-				this.#ports.worker.awaitApplied((code) =>
-					code === CODES.ok.code ? this.admitPuts(request, identity, operations, true) : failWithCode(request, code),
-				);
+				this.#ports.worker.awaitApplied((code) => {
+					const { grpc, text } = codeRow(code) ?? CODES.timeout;
+					return code === CODES.ok.code ? this.admitPuts(request, identity, operations, true) : request.fail(grpc, text);
+				});
 				return;
 			}
 			if (typeof growth === 'string') {
