@@ -10,7 +10,7 @@ import { sweepJobs } from '../jobs/sweep.ts';
 import { JOB_NAMES } from '../jobs/table.ts';
 import { RUN_OPTIONS, selectCases } from '../runner/case.ts';
 import { runCases } from '../runner/run-cases.ts';
-import { baselineFolder, RELEASES, serversOf } from '../runner/systems.ts';
+import { baselineFolder, RELEASES } from '../runner/systems.ts';
 import { OPTIONAL_CASES, suiteCases } from './cases.ts';
 import { cellsOf, conclude, judge, RUNS_MIN } from './regressions.ts';
 
@@ -41,8 +41,8 @@ export async function benchSuite(args: readonly string[]): Promise<void> {
 	};
 	report.save({ versions });
 	await runCases(cases, options, report);
-	if (options.cases.includes(JOBS_CASE) && steps === null) {
-		const compared = await Promise.all((systems ?? RELEASES).map(async (name) => ({ name, system: (await serversOf(name, options)).system })));
+	if (options.cases.includes(JOBS_CASE) && steps === null && systems === null) {
+		const compared = RELEASES.map((name) => ({ name, system: name.replace(/^old-(.*)/, (_, placement) => `${placement}@${baseline}`) }));
 		const sweep = { jobs: JOB_NAMES, systems: compared, runs: options.runs ?? RUNS_MIN, warmUps: WARM_UPS, size: scale, dataRoot: options.dataRoot };
 		report.failures.push(...(await sweepJobs(report, sweep)));
 	}
