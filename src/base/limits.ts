@@ -31,6 +31,8 @@ export const LEASE_CHECKPOINTS_MAX = 1_000;
 export const LEASES_LOADED_MAX = 5_000;
 /** Lease IDs per request to another member. */
 export const LEASES_PER_REQUEST_MAX = 1_000;
+/** Such requests that one API worker has in flight, for renewals and again for TTL queries. Each takes a connection. */
+export const LEASE_BATCHES_MAX = 8;
 /** Keep-alives per stream that may be in flight, and that may be queued. A stream that overflows its queue is closed. */
 export const KEEP_ALIVES_INFLIGHT_MAX = 512;
 export const KEEP_ALIVES_MAX = 65_536;

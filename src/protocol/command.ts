@@ -118,7 +118,12 @@ const ACCESS_KINDS: ReadonlySet<number> = new Set([
 
 /** True if the encoded command changes users, roles or tenants. Members check requests against their local copy of that state. */
 export function isAccessChange(bytes: Uint8Array): boolean {
-	return bytes[0] === VERSION && ACCESS_KINDS.has(bytes[1] as number);
+	return ACCESS_KINDS.has(commandKindOf(bytes));
+}
+
+/** Returns the kind without decoding the command, or 0 if the format is unknown. */
+export function commandKindOf(bytes: Uint8Array): number {
+	return bytes[0] === VERSION ? (bytes[1] ?? 0) : 0;
 }
 
 /** Identifies the request: the proposing member (`slot`), its process (`boot`) and its API worker (encoded in `requestId`). */

@@ -16,6 +16,13 @@ export interface LeaseRequestMessage {
 	readonly witness: Witness | null;
 }
 
+// ---- store -> raft
+
+/** Like `read_index`, but the granted index only covers what can affect these leases (actors/raft/lease-reads.ts). */
+export interface LeaseReadIndex extends Pick<LeaseRequestMessage, 'requestId' | 'ids' | 'witness'> {
+	readonly kind: 'lease_read_index';
+}
+
 // ---- raft -> store
 
 /** Sent when a leader loses contact with its quorum without stepping down, and when that ends. Meanwhile, no lease can be renewed. */

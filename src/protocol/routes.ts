@@ -5,7 +5,7 @@ import type { ControlReply, NumberedRequest } from './control-messages.ts';
 import type { StoreMoved, StoreMoveSeen } from './defragment-messages.ts';
 import type { DiskChanged, QuorumFreeSpace, ReserveSpace, StorageStalled, StoreOverdue } from './disk-messages.ts';
 import type { BackupRequest, BackupState, SlowLists } from './interfaces/dashboard-state.ts';
-import type { LeaseRequestMessage, LeaseResponseMessage, QuorumContact } from './lease-messages.ts';
+import type { LeaseReadIndex, LeaseRequestMessage, LeaseResponseMessage, QuorumContact } from './lease-messages.ts';
 import type * as m from './messages.ts';
 import type { OffloadJob, OffloadResult } from './offload-jobs.ts';
 import type { OutlineReceived } from './outline-messages.ts';
@@ -67,7 +67,7 @@ export interface Routes {
 			| m.MembersChanged
 			| m.WatchersChanged
 			| m.Propose
-			| m.ReadIndex;
+			| LeaseReadIndex;
 		readonly api:
 			| m.Settled
 			| m.StoreReady

@@ -102,6 +102,7 @@ export const WIRE = {
 	query_result: { tag: 77, fields: ['requestId', 'result'] },
 	tuned: { tag: 53, fields: ['electionMilliseconds'] },
 	lease_response: { tag: 51, fields: ['requestId', 'code', 'remaining', 'granted'] },
+	lease_read_index: { tag: 213, fields: ['requestId', 'ids', 'witness'] },
 	quorum_contact: { tag: 207, fields: ['isLost'] },
 } as const satisfies { readonly [K in Kind]: Row<MessageOf<K>> };
 

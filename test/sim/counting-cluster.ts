@@ -15,7 +15,8 @@ import { World } from './world.ts';
 
 export const KEY = bytesOf('counted');
 export const PUT = { key: KEY, value: bytesOf('v') };
-const LEASE = Long.fromNumber(7);
+export const LEASE = 7;
+export const grantOf = (id) => ({ ID: Long.fromNumber(id), TTL: Long.fromNumber(3_600) });
 const ADD_LEARNER = { mean: 200 * MILLISECOND, add: 0, addLearner: 1, promote: 0, remove: 0, replace: 0, update: 0, moveLeader: 0 };
 
 export class CountingCluster {
@@ -27,6 +28,7 @@ export class CountingCluster {
 			tunes: false,
 			electionTicks: 20,
 			inflightAppendsMax: 512,
+			uncommittedBytesMax: 2 ** 28,
 			catchUpEntries: 5_000,
 			// The small limits of random plans would add waits for the disk that a real member does not have.
 			beyondCheckpointMax: 1_000_000,
@@ -45,7 +47,7 @@ export class CountingCluster {
 		this.leader = this.world.processOf(1).api[0].leaderView.leader;
 		this.followers = facts.latest.voters.filter((slot) => slot !== this.leader);
 		[this.replica] = facts.latest.learners;
-		this.unary(this.leader, 'Lease/LeaseGrant', { ID: LEASE, TTL: Long.fromNumber(3_600) });
+		this.unary(this.leader, 'Lease/LeaseGrant', grantOf(LEASE));
 	}
 
 	unary(slot, method, request) {
@@ -53,8 +55,29 @@ export class CountingCluster {
 	}
 
 	renewal(slot) {
-		const bytes = etcdserverpb.LeaseKeepAliveRequest.encode({ ID: LEASE }).finish();
-		return this.count((done) => this.#open(slot, 'Lease/LeaseKeepAlive', done).send(bytes));
+		return this.count((done) => this.renew(slot, LEASE, done));
+	}
+
+	/** `done` receives the TTL, which is 0 if the lease does not exist. */
+	renew(slot, id, done) {
+		const call = this.#open(slot, 'Lease/LeaseKeepAlive', (bytes) => {
+			done(Number(etcdserverpb.LeaseKeepAliveResponse.decode(bytes).TTL));
+		});
+		call.send(etcdserverpb.LeaseKeepAliveRequest.encode({ ID: Long.fromNumber(id) }).finish());
+	}
+
+	/** For ten RTTs, renews `perRtt` leases in each. Returns the median time of a renewal, in RTTs. `idOf` maps a renewal's number to its lease. */
+	medianRenewal(slot, { perRtt, idOf }) {
+		const { timeline } = this.world;
+		const times = [];
+		for (let i = 0; i < 10 * perRtt; i++) {
+			const began = timeline.now;
+			this.renew(slot, idOf(i), (ttl) => times.push(ttl > 0 ? (timeline.now - began) / this.rtt : null));
+			this.world.runFor(Math.round(this.rtt / perRtt));
+		}
+		this.world.runFor(2 * SECOND);
+		assert.equal(times.filter((time) => time !== null).length, 10 * perRtt);
+		return times.sort((a, b) => a - b)[times.length / 2];
 	}
 
 	/** Counts from a put at `writer` to its event at `watcher`. */

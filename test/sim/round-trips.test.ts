@@ -1,7 +1,7 @@
 /** Counts the network round trips of each kind of request, in healthy clusters and under faults. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { CountingCluster, KEY } from './counting-cluster.ts';
+import { CountingCluster, grantOf, KEY, LEASE } from './counting-cluster.ts';
 import { MILLISECOND, SECOND } from './timeline.ts';
 
 const reads = (count) => ({ get: count, renewal: count });
@@ -27,7 +27,7 @@ function healthyClusters(placement) {
 				cluster.world.runFor(cluster.rtt / 4);
 				const [atLeader, atWriter, atOther, atReplica] = [cluster.leader, writer, other, cluster.replica].map((slot) => cluster.readsAt(slot));
 				assert.deepEqual(atLeader, reads(1));
-				assert.ok(isWithin([atWriter.get, atOther.get], voters === 3 ? 1 : 2), JSON.stringify({ atWriter, atOther }));
+				assert.ok(isWithin([...Object.values(atWriter), ...Object.values(atOther)], voters === 3 ? 1 : 2), JSON.stringify({ atWriter, atOther }));
 				assert.ok(isWithin(atWriter, 2) && isWithin(atOther, 2) && isWithin(atReplica, 2), JSON.stringify({ atWriter, atOther, atReplica }));
 			}
 		});
@@ -50,6 +50,75 @@ function healthyClusters(placement) {
 	test('sim: round trips: with five voters, a write takes one on the leader and two on a follower', () => {
 		const cluster = new CountingCluster(placement, 5);
 		assert.deepEqual([cluster.writesAt(cluster.leader), cluster.writesAt(cluster.followers[0])], [writes(1), writes(2)]);
+	});
+}
+
+/** A cluster of three in which every member has a client that keeps writing. */
+function busyCluster(placement) {
+	const cluster = new CountingCluster(placement, 3);
+	for (const slot of [1, 2, 3]) {
+		cluster.keepWriting(slot);
+		cluster.world.runFor(Math.round(cluster.rtt / 3));
+	}
+	return cluster;
+}
+
+function renewalsDuringWrites(placement) {
+	for (const [leases, perRtt] of [
+		[1, 3],
+		[1, 30],
+		[30, 3],
+		[30, 30],
+	]) {
+		test(`sim: round trips: during writes, ${perRtt} renewals per RTT of ${leases} leases at a follower take about one`, () => {
+			const cluster = busyCluster(placement);
+			for (let id = 100; id < 100 + leases; id++) {
+				cluster.send(cluster.leader, 'Lease/LeaseGrant', grantOf(id), () => {});
+				cluster.world.runFor(cluster.rtt / 4);
+			}
+			cluster.world.runFor(SECOND);
+			const median = cluster.medianRenewal(cluster.followers[0], { perRtt, idOf: (i) => 100 + (i % leases) });
+			assert.ok(median <= 1.25, `${median} RTTs`);
+		});
+	}
+
+	test('sim: round trips: a renewal at a follower does not wait for the grants and revocations of other leases', () => {
+		const cluster = busyCluster(placement);
+		const cycle = (slot, id) =>
+			cluster.send(slot, 'Lease/LeaseGrant', grantOf(id), () => cluster.send(slot, 'Lease/LeaseRevoke', grantOf(id), () => cycle(slot, id)));
+		for (const slot of [1, 2, 3]) {
+			cycle(slot, 100 + slot);
+		}
+		const median = cluster.medianRenewal(cluster.followers[0], { perRtt: 3, idOf: () => LEASE });
+		assert.ok(median <= 1.25, `${median} RTTs`);
+	});
+
+	// The link from the acknowledging follower to the leader hangs, so the leader cannot learn of the commit from it.
+	for (const [method, id, ttl] of [
+		['LeaseRevoke', LEASE, 0],
+		['LeaseGrant', 8, 3_600],
+	]) {
+		test(`sim: round trips: a renewal sees a ${method} that another follower has acknowledged on a promise`, () => {
+			const cluster = busyCluster(placement);
+			const { world, leader, rtt } = cluster;
+			const [writer, renewer] = cluster.followers;
+			const ttls = [];
+			world.member(renewer).log.addedMicroseconds = 3 * rtt;
+			cluster.send(writer, `Lease/${method}`, grantOf(id), () => cluster.renew(renewer, id, (result) => ttls.push(result)));
+			world.runFor(0.75 * rtt);
+			world.network.clog(writer, leader, 3 * rtt);
+			world.runFor(3 * SECOND);
+			assert.deepEqual(ttls, [ttl]);
+		});
+	}
+
+	test('sim: round trips: a renewal fails if it reaches the leader after a revocation that is not yet committed', () => {
+		const cluster = new CountingCluster(placement, 3);
+		const ttls = [];
+		cluster.send(cluster.leader, 'Lease/LeaseRevoke', grantOf(LEASE), () => {});
+		cluster.renew(cluster.followers[0], LEASE, (ttl) => ttls.push(ttl));
+		cluster.world.runFor(2 * SECOND);
+		assert.deepEqual(ttls, [0]);
 	});
 }
 
@@ -98,6 +167,7 @@ function faultyClusters(placement) {
 for (const placement of ['own', 'single']) {
 	describe(`sim: round trips with --placement ${placement}`, () => {
 		healthyClusters(placement);
+		renewalsDuringWrites(placement);
 		faultyClusters(placement);
 	});
 }

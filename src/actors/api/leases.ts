@@ -6,14 +6,14 @@
  *      ^                          | not the leader, or no response
  *      +-------- parked <---------+          any state --deadline--> timed out
  *
- * At most one batch of renewals and one batch of queries are in flight to a remote leader. Requests that arrive meanwhile form the next batch.
+ * Renewals and queries go to a remote leader in separate batches. Several batches are in flight, so that a request need not wait for an earlier one.
  * If this member and the leader are not a quorum, a read confirms the leader's term while the batch is in flight (raft/witnesses.ts).
  */
 import { Arrivals, type Arriving, NOT_ARRIVED } from '../../base/arrivals.ts';
 import { assert } from '../../base/assert.ts';
 import { NO_MEMBER, type RequestId, type Slot } from '../../base/brand.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { LEASES_PER_REQUEST_MAX } from '../../base/limits.ts';
+import { LEASE_BATCHES_MAX, LEASES_PER_REQUEST_MAX } from '../../base/limits.ts';
 import { NumberMap } from '../../base/number-map.ts';
 import type { LeaseResponse, SendLeaseRequest } from '../../protocol/interfaces/leader-leases.ts';
 import type { LeaseRequestMessage, LeaseResponseMessage } from '../../protocol/lease-messages.ts';
@@ -52,14 +52,19 @@ export interface LeaseRequestsPorts {
 	readonly wake: () => void;
 }
 
+/**
+ * A batch waits until it has this share of the requests in flight, or the maximum size. That spreads the batches evenly over the RTT at any rate.
+ * Otherwise a burst would use up the limit with batches of one request, and all later requests would wait for their responses.
+ */
+const BATCH_SHARE_MIN = 1 / 4;
+
 export class LeaseRequests {
 	readonly #admission: Admission;
 	readonly #ports: LeaseRequestsPorts;
 	/** All pending requests. They have the same timeout, so arrival order is deadline order. */
 	readonly #pending = new Arrivals<PendingRequest>();
 	readonly #localInFlight = new NumberMap<PendingRequest>();
-	/** The batches in flight to a remote leader, keyed by `renew`. */
-	readonly #remoteInFlight = new Map<boolean, RemoteBatch>();
+	readonly #remoteInFlight = new Set<RemoteBatch>();
 	#queued: PendingRequest[] = [];
 	#parked: PendingRequest[] = [];
 
@@ -110,7 +115,7 @@ export class LeaseRequests {
 
 	/** Does nothing unless a batch is waiting for this read. */
 	readEnded(readId: RequestId, isGranted: boolean): void {
-		for (const batch of this.#remoteInFlight.values()) {
+		for (const batch of this.#remoteInFlight) {
 			if (batch.readId !== readId) {
 				continue;
 			}
@@ -131,7 +136,7 @@ export class LeaseRequests {
 
 	/** Parks the requests in flight, to resend them to the new leader. The old leader may never respond, for example if its disk hangs. */
 	leaderChanged(): void {
-		for (const { requests } of this.#remoteInFlight.values()) {
+		for (const { requests } of this.#remoteInFlight) {
 			this.#parked.push(...requests);
 		}
 		this.#remoteInFlight.clear();
@@ -162,7 +167,9 @@ export class LeaseRequests {
 
 	#sendToLeader(leader: Slot, queued: readonly PendingRequest[], renew: boolean): void {
 		const requests = queued.filter((request) => request.renew === renew);
-		const batch = this.#remoteInFlight.has(renew) ? [] : requests.slice(0, LEASES_PER_REQUEST_MAX);
+		const sizes = [...this.#remoteInFlight].filter((batch) => batch.renew === renew).map((batch) => batch.requests.length);
+		const sizeMin = Math.min(LEASES_PER_REQUEST_MAX, BATCH_SHARE_MIN * sizes.reduce((total, size) => total + size, 0));
+		const batch = sizes.length < LEASE_BATCHES_MAX && requests.length >= sizeMin ? requests.slice(0, LEASES_PER_REQUEST_MAX) : [];
 		this.#queued.push(...requests.slice(batch.length));
 		if (batch.length === 0) {
 			return;
@@ -179,7 +186,7 @@ export class LeaseRequests {
 	#sendBatch(leader: MemberRecord, requests: readonly PendingRequest[], renew: boolean): void {
 		const readId = this.#admission.nextId();
 		const batch: RemoteBatch = { renew, requests, readId, response: null };
-		this.#remoteInFlight.set(renew, batch);
+		this.#remoteInFlight.add(batch);
 		// This worker's copy of the term may be stale, so the witness comes from the raft actor.
 		this.#ports.queryWitness(readId, (witness) => {
 			if (witness?.confirmsTerm !== true) {
@@ -196,9 +203,9 @@ export class LeaseRequests {
 	}
 
 	#endBatch(batch: RemoteBatch, response: LeaseResponse | null): void {
-		if (this.#remoteInFlight.get(batch.renew) === batch) {
-			this.#remoteInFlight.delete(batch.renew);
-			this.#handleResponse(batch.requests, response);
+		if (this.#remoteInFlight.delete(batch)) {
+			// The leader limits the batches of all members together. A rejection would end the keep-alive streams of this member's clients.
+			this.#handleResponse(batch.requests, response?.code === CODES.too_many_requests.code ? null : response);
 			this.#ports.wake();
 		}
 	}

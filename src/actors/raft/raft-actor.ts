@@ -25,6 +25,7 @@ import type { Entry } from '../../raft/state.ts';
 import { type Actor, type Outbox, postToAll } from '../actor.ts';
 import { Abstention, type AbstentionMarker, type MemberOrigin } from './abstention.ts';
 import { bootState, toAppend, toColumns, toEntries, toFrame } from './columns.ts';
+import { LeaseReads } from './lease-reads.ts';
 import { RaftMeter } from './metrics.ts';
 import { NO_PLACEMENT, RaftPlacement } from './placement.ts';
 import { type DiskProbe, StallDetector } from './stall-detector.ts';
@@ -74,6 +75,8 @@ export class RaftActor implements Actor<'raft'> {
 	/** Cancels the scheduled message that sends followers the new commit index (the commit notice). Null if none is scheduled. */
 	#cancelCommitNotice: (() => void) | null = null;
 	#isLeader = false;
+	/** Null unless this member is the leader. */
+	#leaseReads: LeaseReads | null = null;
 	#leader: Slot = NO_MEMBER;
 	/** Hints that arrived before the core started. Only the latest one about each subject is kept. */
 	readonly #earlyHints = new Map<Slot | string, Extract<Inbox<'raft'>, { kind: 'link_up' | 'watchers_changed' | 'tuned' }>>();
@@ -168,12 +171,14 @@ export class RaftActor implements Actor<'raft'> {
 		if (output.role !== null) {
 			// This comes before the first batch of the new leader is recorded, because that batch completes the writes that waited for the election.
 			this.#stages.leaderChanged(output.role.role === 'leader');
+			this.#leaseReads = output.role.role === 'leader' ? (this.#leaseReads ?? new LeaseReads()) : null;
 		}
 		if (output.persist !== null) {
 			outbox.post('log', toAppend(output.persist, this.#isLeader && output.send.length > 0));
 			const last = output.persist.entries.at(-1);
 			if (last !== undefined) {
 				this.#stages.appended(last.index);
+				this.#leaseReads?.appended(output.persist.entries);
 				this.#placement.appended(output.persist.batch);
 			}
 		}
@@ -253,6 +258,7 @@ export class RaftActor implements Actor<'raft'> {
 		this.#dispatched = first + terms.length - 1;
 		this.#synced = synced;
 		this.#stages.committed(this.#dispatched);
+		this.#leaseReads?.dispatched(this.#dispatched);
 		this.#storage?.dispatched(this.#dispatched);
 	}
 
@@ -348,6 +354,10 @@ export class RaftActor implements Actor<'raft'> {
 			case 'link_up':
 				this.#onLinkUp(core, message);
 				return;
+			case 'lease_read_index':
+				this.#leaseReads?.begin(message);
+				core.step({ kind: 'read_index', requestId: message.requestId, witness: message.witness });
+				return;
 			case 'resend':
 			case 'watchers_changed':
 			case 'read_index':
@@ -409,7 +419,7 @@ export class RaftActor implements Actor<'raft'> {
 
 	/** Handles messages that arrive before the core has started. Client requests are rejected. Peer messages are dropped; Raft resends them. */
 	#receiveEarly(message: Inbox<'raft'>): void {
-		if (message.kind === 'propose' || message.kind === 'read_index') {
+		if (message.kind === 'propose' || message.kind === 'read_index' || message.kind === 'lease_read_index') {
 			const { requestId } = message;
 			this.#respond({ kind: 'refused', requestId, code: CODES.no_leader.code });
 		} else if (message.kind === 'query') {
@@ -425,7 +435,7 @@ export class RaftActor implements Actor<'raft'> {
 	#respond(message: Refused | ReadGranted): void {
 		const workerId = workerIdOf(message.requestId);
 		if (workerId === STORE_WORKER_ID) {
-			this.#outbox.post('store', message);
+			this.#outbox.post('store', this.#leaseReads?.end(message, this.#dispatched) ?? message);
 		} else if (workerId !== RAFT_WORKER_ID) {
 			this.#outbox.post('api', message, workerId);
 		}

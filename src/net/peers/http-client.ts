@@ -5,6 +5,7 @@
 import type { Socket } from 'node:net';
 import type { Duplex, Readable } from 'node:stream';
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { LEASE_BATCHES_MAX } from '../../base/limits.ts';
 import { splitUrl } from '../../config/urls.ts';
 import { UPGRADE_REFUSED, UPGRADE_REMEDY } from '../../protocol/upgrade-refusal.ts';
 import { type buildConnector, Client, type Dispatcher, makeConnector, Pool } from '../http1/client.ts';
@@ -52,7 +53,7 @@ const REASON_CHARACTERS_MAX = 600;
 const RESPONSE_BYTES_MAX = 256 * 1024;
 /** ConnectionPool's limits on the number of peers and on the connections per peer. */
 const POOLED_ORIGINS_MAX = 16;
-const POOLED_CONNECTIONS = 2;
+const POOLED_CONNECTIONS = 2 * LEASE_BATCHES_MAX;
 /** Try a host's next address after this fraction of the connect timeout. Node's default of 250 ms can be shorter than an intercontinental RTT. */
 const ADDRESS_SHARE = 1 / 3;
 

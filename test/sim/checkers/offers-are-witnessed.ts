@@ -48,7 +48,7 @@ export class OffersAreWitnessed extends NoopObserver {
 		if (message.kind === 'role_changed') {
 			reader.term = message.term;
 			reader.ledUntil = message.role === 'leader' ? Number.POSITIVE_INFINITY : Math.min(reader.ledUntil, this.#now);
-		} else if (message.kind === 'read_index' || (message.kind === 'query' && message.topic === 'witness')) {
+		} else if (message.kind === 'read_index' || message.kind === 'lease_read_index' || (message.kind === 'query' && message.topic === 'witness')) {
 			reader.requests.set(message.kind === 'query' ? message.about : message.requestId, this.#now);
 		} else if (message.kind === 'send' && from.role === 'raft') {
 			for (const [, , , bytes] of message.frames) {

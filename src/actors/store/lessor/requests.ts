@@ -25,7 +25,7 @@ export interface LessorRequest {
 }
 
 export interface LessorRequestsPorts {
-	readonly requestReadIndex: (witness: LeaseRequestMessage['witness']) => RequestId;
+	readonly requestReadIndex: (ids: readonly bigint[], witness: LeaseRequestMessage['witness']) => RequestId;
 	readonly confirmed: (request: LessorRequest) => void;
 	readonly respond: (by: LeaseRequestMessage['by'], message: LeaseResponseMessage) => void;
 }
@@ -80,7 +80,7 @@ export class LessorRequests {
 		if (message.witness === null) {
 			this.#queued.push(pending);
 		} else {
-			this.#rounds.set(this.#ports.requestReadIndex(message.witness), [pending]);
+			this.#rounds.set(this.#ports.requestReadIndex(message.ids, message.witness), [pending]);
 		}
 	}
 
@@ -91,7 +91,8 @@ export class LessorRequests {
 	/** Starts one ReadIndex round for the requests of this iteration. */
 	flush(): void {
 		if (this.#queued.length > 0) {
-			this.#rounds.set(this.#ports.requestReadIndex(null), this.#queued);
+			const ids = this.#queued.flatMap(({ message }) => message.ids);
+			this.#rounds.set(this.#ports.requestReadIndex(ids, null), this.#queued);
 			this.#queued = [];
 		}
 	}

@@ -1,9 +1,8 @@
 /**
- * The leases that are granted or revoked by entries that the store has received, but not yet applied. A renewal of any other lease need not wait for
- * those entries. Expiry and checkpoint commands are left out, because the lessor marks their leases when it proposes them.
+ * The leases that are created or ended by entries that the store has received, but not yet applied. A renewal of any other lease need not wait for
+ * those entries. Checkpoint commands are left out, because the lessor marks their leases when it proposes them.
  */
-import { COMMAND_KIND, decodeCommand } from '../../../protocol/command.ts';
-import { decodeLeaseGrant, decodeLeaseRevoke } from '../../../protocol/etcdpb/lease-codec.ts';
+import { leasesChangedBy } from '../../../protocol/lease-commands.ts';
 import type { EntryColumns } from '../../../protocol/messages.ts';
 
 export class UnappliedLeases {
@@ -20,11 +19,8 @@ export class UnappliedLeases {
 
 	/** Must be called for all unapplied entries, in log order. */
 	add({ first, payloads }: EntryColumns): void {
-		for (const payload of payloads) {
-			const id = leaseOf(payload);
-			if (id !== undefined) {
-				this.#ids.add(id);
-			}
+		for (const id of payloads.flatMap(leasesChangedBy)) {
+			this.#ids.add(id);
 		}
 		this.#upTo = first + payloads.length - 1;
 	}
@@ -33,12 +29,4 @@ export class UnappliedLeases {
 	mayChange(ids: readonly bigint[], index: number): boolean {
 		return index > this.#upTo || ids.some((id) => this.#ids.has(id));
 	}
-}
-
-function leaseOf(payload: Uint8Array): bigint | undefined {
-	const command = decodeCommand(payload);
-	if (command?.kind === COMMAND_KIND.lease_grant) {
-		return decodeLeaseGrant(command.body)?.id;
-	}
-	return command?.kind === COMMAND_KIND.lease_revoke ? decodeLeaseRevoke(command.body)?.id : undefined;
 }

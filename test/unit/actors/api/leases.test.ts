@@ -4,7 +4,7 @@ import { must } from '../../../../src/base/assert.ts';
 import type { Slot } from '../../../../src/base/brand.ts';
 import { toIndex } from '../../../../src/base/brand.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
-import { LEASES_PER_REQUEST_MAX } from '../../../../src/base/limits.ts';
+import { LEASE_BATCHES_MAX, LEASES_PER_REQUEST_MAX } from '../../../../src/base/limits.ts';
 import type { LeaseRequestMessage } from '../../../../src/protocol/lease-messages.ts';
 import { bootstrap } from '../../../../src/state/members/table.ts';
 import { ApiHarness, NO_MEMBER, REQUEST_TICKS, SELF } from './api-harness.ts';
@@ -51,14 +51,12 @@ test('api: leases: on the leader, requests go to the local store, one message pe
 	assert.equal(harness.queries.length, 0);
 });
 
-test('api: leases: a remote leader is queried on its peer port, with one batch of each kind in flight', () => {
+test('api: leases: a remote leader is queried on its peer port, in separate batches for renewals and queries', () => {
 	const { harness, results, request } = openWorker();
 	harness.leader(OTHER);
 	request(7n);
 	request(8n);
 	request(9n, false);
-	harness.iterate();
-	request(10n);
 	harness.iterate();
 	assert.deepEqual(
 		harness.queries.map(({ leader, query }) => [leader.id, query.ids, query.renew]),
@@ -72,8 +70,38 @@ test('api: leases: a remote leader is queried on its peer port, with one batch o
 		[0, 3, 4],
 		[0, 0, 0],
 	]);
+});
+
+/** Returns a worker at a follower that has received one renewal in each of `count` iterations. */
+function renewOneByOne(count: number) {
+	const worker = openWorker();
+	worker.harness.leader(OTHER);
+	for (let id = 1; id <= count; id++) {
+		worker.request(BigInt(id));
+		worker.harness.iterate();
+	}
+	return worker;
+}
+
+test('api: leases: a renewal does not wait for the response to an earlier batch', () => {
+	const { harness, results } = renewOneByOne(2);
+	harness.queries[1].done({ code: 0, remaining: [2], granted: [2] });
+	assert.deepEqual(results, [[0, 2, 2]]);
+});
+
+test('api: leases: batches grow with the requests in flight, and their number is bounded', () => {
+	const { harness } = renewOneByOne(100);
+	assert.deepEqual(
+		harness.queries.map(({ query }) => query.ids.length),
+		[1, 1, 1, 1, 1, 2, 2, 3],
+	);
+});
+
+test('api: leases: the requests beyond the limit on batches follow the next response', () => {
+	const { harness } = renewOneByOne(100);
+	harness.queries[0].done({ code: 0, remaining: [1], granted: [1] });
 	harness.iterate();
-	assert.deepEqual(harness.queries[2]?.query.ids, [10n]);
+	assert.equal(harness.queries[LEASE_BATCHES_MAX].query.ids.length, 88);
 });
 
 test('api: leases: a batch has a bounded number of leases, and the rest follow', () => {
@@ -90,8 +118,9 @@ test('api: leases: a batch has a bounded number of leases, and the rest follow',
 	assert.equal(harness.queries[1]?.query.ids.length, 5);
 });
 
-test('api: leases: a request is retried after a tick if there is no response, or the member is not the leader', () => {
-	for (const response of [null, { code: CODES.not_leader.code, remaining: [], granted: [] }]) {
+test('api: leases: a request is retried after a tick if there is no response, or the member is not the leader or is busy', () => {
+	const refusals = [CODES.not_leader, CODES.too_many_requests].map(({ code }) => ({ code, remaining: [], granted: [] }));
+	for (const response of [null, ...refusals]) {
 		const { harness, results, request } = openWorker();
 		harness.leader(OTHER);
 		request(7n);
@@ -133,12 +162,13 @@ test('api: leases: without a leader, a request waits for one and eventually time
 	assert.deepEqual(results, [[CODES.timeout.code, 0, 0]]);
 });
 
-test('api: leases: a rejection for any reason other than a missing leader is final', () => {
+test('api: leases: a rejection by the local store for too many requests is final', () => {
 	const { harness, results, request } = openWorker();
-	harness.leader(OTHER);
+	harness.leader(SELF);
 	request(7n);
 	harness.iterate();
-	harness.queries[0]?.done({ code: CODES.too_many_requests.code, remaining: [], granted: [] });
+	const [{ requestId }] = takeRequests(harness);
+	harness.actor.receive({ kind: 'lease_response', requestId, code: CODES.too_many_requests.code, remaining: [], granted: [] });
 	assert.deepEqual(results, [[CODES.too_many_requests.code, 0, 0]]);
 });
 

@@ -96,8 +96,8 @@ export class Leader {
 	/** Grants the pending ReadIndex rounds at this index. */
 	confirm(index = this.applied): void {
 		this.store.actor.endIteration();
-		const rounds = this.store.all('read_index').filter(({ requestId: round }) => workerIdOf(round) === 4_095);
-		this.store.posted.splice(0, this.store.posted.length, ...this.store.posted.filter(({ message }) => message.kind !== 'read_index'));
+		const rounds = this.store.all('lease_read_index').filter(({ requestId: round }) => workerIdOf(round) === 4_095);
+		this.store.posted.splice(0, this.store.posted.length, ...this.store.posted.filter(({ message }) => message.kind !== 'lease_read_index'));
 		for (const { requestId: round } of rounds) {
 			this.store.actor.receive({ kind: 'read_granted', requestId: round, index: index as Index });
 		}

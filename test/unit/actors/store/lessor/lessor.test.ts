@@ -151,7 +151,7 @@ test('lessor: renew: the requests of an iteration share a round', () => {
 	leader.request([7n]);
 	leader.request([8n], false);
 	leader.store.actor.endIteration();
-	assert.equal(leader.store.all('read_index').length, 1);
+	assert.equal(leader.store.all('lease_read_index').length, 1);
 });
 
 test('lessor: renew: a request sees a lease granted before its round, even if the grant is applied later', () => {
@@ -309,7 +309,7 @@ test('lessor: expiry: a spared lease expires once its renewal has failed', () =>
 	leader.grant(7n, 2);
 	leader.request([7n]);
 	leader.ticks(50);
-	const [round] = leader.store.all('read_index');
+	const [round] = leader.store.all('lease_read_index');
 	leader.store.actor.receive({ kind: 'refused', requestId: round.requestId, code: CODES.not_leader.code });
 	leader.ticks(1);
 	assert.deepEqual(leader.commitExpiries(), [[7n]]);
