@@ -258,7 +258,6 @@ export class RaftActor implements Actor<'raft'> {
 		this.#dispatched = first + terms.length - 1;
 		this.#synced = synced;
 		this.#stages.committed(this.#dispatched);
-		this.#leaseReads?.dispatched(this.#dispatched);
 		this.#storage?.dispatched(this.#dispatched);
 	}
 
@@ -341,6 +340,7 @@ export class RaftActor implements Actor<'raft'> {
 			case 'applied':
 				this.#stages.applied(message.upTo, message.at);
 				this.#storage?.storeProgressed();
+				this.#leaseReads?.applied(message.upTo);
 				core.step(message);
 				return;
 			case 'tuned':
@@ -435,7 +435,7 @@ export class RaftActor implements Actor<'raft'> {
 	#respond(message: Refused | ReadGranted): void {
 		const workerId = workerIdOf(message.requestId);
 		if (workerId === STORE_WORKER_ID) {
-			this.#outbox.post('store', this.#leaseReads?.end(message, this.#dispatched) ?? message);
+			this.#outbox.post('store', this.#leaseReads?.end(message) ?? message);
 		} else if (workerId !== RAFT_WORKER_ID) {
 			this.#outbox.post('api', message, workerId);
 		}

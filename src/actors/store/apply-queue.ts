@@ -3,7 +3,6 @@ import { assert, must } from '../../base/assert.ts';
 import { toIndex } from '../../base/brand.ts';
 import { APPLY_INFLIGHT_BYTES_MAX } from '../../base/limits.ts';
 import type { EntryColumns } from '../../protocol/messages.ts';
-import { UnappliedLeases } from './lessor/unapplied-leases.ts';
 
 /** Raft stops sending entries once APPLY_INFLIGHT_BYTES_MAX bytes are in flight, but its last message may overshoot that limit. */
 const QUEUE_BYTES_MAX = 2 * APPLY_INFLIGHT_BYTES_MAX;
@@ -12,8 +11,6 @@ export class ApplyQueue {
 	#batches: EntryColumns[] = [];
 	#bytes = 0;
 	#upTo = 0;
-	/** Null until it is needed, because it takes decoding every entry. */
-	#leases: UnappliedLeases | null = null;
 
 	get batches(): readonly EntryColumns[] {
 		return this.#batches;
@@ -36,7 +33,6 @@ export class ApplyQueue {
 	push(entries: EntryColumns): void {
 		assert(entries.first === this.#upTo + 1, () => `entry ${entries.first} does not follow the last queued index ${this.#upTo}`);
 		this.#batches.push(entries);
-		this.#leases?.add(entries);
 		this.#upTo += entries.payloads.length;
 		this.#bytes += bytesOf(entries);
 		assert(this.#bytes <= QUEUE_BYTES_MAX || this.#batches.length === 1, () => `apply queue overflow: ${this.#bytes} bytes`);
@@ -47,15 +43,9 @@ export class ApplyQueue {
 		return slice(must(this.#batches[0], 'a queued entry'), 0, 1);
 	}
 
-	unappliedLeases(): UnappliedLeases {
-		this.#leases ??= UnappliedLeases.of(this.#batches);
-		return this.#leases;
-	}
-
 	/** Returns the size of the removed entries. */
 	removeUpTo(index: number): number {
 		const before = this.#bytes;
-		this.#leases = null;
 		const remaining = this.#batches.filter(({ first, payloads }) => first + payloads.length - 1 > index);
 		this.#batches = remaining.map((entries) => (entries.first > index ? entries : slice(entries, index + 1 - entries.first)));
 		this.#bytes = this.#batches.reduce((total, entries) => total + bytesOf(entries), 0);

@@ -135,7 +135,6 @@ export class Lessor {
 	flush(): void {
 		const leadership = this.#leadership;
 		if (leadership !== null) {
-			this.requests.flush();
 			this.#loadSome(leadership);
 			this.#clearSome(leadership);
 		}

@@ -1,9 +1,9 @@
 /**
  * Holds lease renewals and TTL queries until leadership is confirmed. The lessor responds only after a ReadIndex round that started after the request
- * arrived, so that a deposed leader cannot renew leases (etcd-io/etcd#15247). The requests of one iteration share a round. A request from a follower
- * has its own, because that follower's confirmation (the witness) holds only for it. If the two members are a quorum, its round needs no heartbeats.
+ * arrived, so that a deposed leader cannot renew leases (etcd-io/etcd#15247). Each request has its own read, because the index that it waits for
+ * depends on its leases, and a follower's confirmation (the witness) holds only for it. The Raft core batches the reads into rounds of heartbeats.
  *
- *   queued --end of iteration--> in a round --granted--> waiting for apply --> confirmed: the lessor resolves each lease
+ *   in a round --granted--> waiting for apply --> confirmed: the lessor resolves each lease
  *       any state --leadership lost--> not_leader: the caller retries with the new leader
  */
 import { Arrivals, type Arriving, NOT_ARRIVED } from '../../../base/arrivals.ts';
@@ -13,7 +13,6 @@ import { CODES } from '../../../base/error-codes.ts';
 import { LEASE_REQUESTS_MAX } from '../../../base/limits.ts';
 import { NumberMap } from '../../../base/number-map.ts';
 import type { LeaseRequestMessage, LeaseResponseMessage } from '../../../protocol/lease-messages.ts';
-import type { UnappliedLeases } from './unapplied-leases.ts';
 
 /** A request for one of the leases in a `lease_request` message. The response is sent once all of them are resolved, or on the first failure. */
 export interface LessorRequest {
@@ -44,17 +43,11 @@ export class LessorRequests {
 	readonly #pending = new Arrivals<PendingMessage>();
 	/** Total number of leases in pending messages. */
 	#count = 0;
-	#queued: PendingMessage[] = [];
-	readonly #rounds = new NumberMap<readonly PendingMessage[]>();
-	#granted: { readonly index: Index; readonly messages: readonly PendingMessage[] }[] = [];
+	readonly #rounds = new NumberMap<PendingMessage>();
+	#granted: { readonly index: Index; readonly pending: PendingMessage }[] = [];
 
 	constructor(ports: LessorRequestsPorts) {
 		this.#ports = ports;
-	}
-
-	/** True if a request has its read index, and waits for the store. */
-	get awaitsApply(): boolean {
-		return this.#granted.length > 0;
 	}
 
 	/** Returns the leases whose renewal has arrived, but has no response yet. */
@@ -77,66 +70,43 @@ export class LessorRequests {
 		};
 		this.#pending.add(pending);
 		this.#count += length;
-		if (message.witness === null) {
-			this.#queued.push(pending);
-		} else {
-			this.#rounds.set(this.#ports.requestReadIndex(message.ids, message.witness), [pending]);
-		}
+		this.#rounds.set(this.#ports.requestReadIndex(message.ids, message.witness), pending);
 	}
 
 	refuse({ by, requestId }: LeaseRequestMessage, code: number): void {
 		this.#ports.respond(by, { kind: 'lease_response', requestId, code, remaining: [], granted: [] });
 	}
 
-	/** Starts one ReadIndex round for the requests of this iteration. */
-	flush(): void {
-		if (this.#queued.length > 0) {
-			const ids = this.#queued.flatMap(({ message }) => message.ids);
-			this.#rounds.set(this.#ports.requestReadIndex(ids, null), this.#queued);
-			this.#queued = [];
-		}
-	}
-
 	/** Does nothing if no outstanding round has this ID. */
 	roundGranted(requestId: RequestId, index: Index, applied: Index): void {
-		const messages = this.#rounds.get(requestId);
-		if (messages === undefined) {
+		const pending = this.#rounds.get(requestId);
+		if (pending === undefined) {
 			return;
 		}
 		this.#rounds.delete(requestId);
-		this.#granted.push({ index, messages });
-		this.appliedTo(applied);
+		if (index <= applied) {
+			this.#confirm(pending);
+		} else {
+			this.#granted.push({ index, pending });
+		}
 	}
 
 	/** Does nothing if no outstanding round has this ID. */
 	roundRefused(requestId: RequestId): void {
-		const messages = this.#rounds.get(requestId);
-		this.#rounds.delete(requestId);
-		for (const pending of messages ?? []) {
+		const pending = this.#rounds.get(requestId);
+		if (pending !== undefined) {
+			this.#rounds.delete(requestId);
 			this.#fail(pending, CODES.not_leader.code);
 		}
 	}
 
-	/** Confirms the rounds whose read index is applied, so that their requests see all earlier grants and revocations. */
+	/** Confirms the requests whose index is applied, so that they see all earlier grants and revocations. */
 	appliedTo(applied: Index): void {
 		const ready = this.#granted.filter(({ index }) => index <= applied);
 		if (ready.length > 0) {
 			this.#granted = this.#granted.filter(({ index }) => index > applied);
-			for (const pending of ready.flatMap(({ messages }) => messages)) {
+			for (const { pending } of ready) {
 				this.#confirm(pending);
-			}
-		}
-	}
-
-	/** Confirms the granted requests whose outcome does not depend on the entries that they are waiting for. */
-	confirmUnaffected(unapplied: UnappliedLeases): void {
-		for (const { index, messages } of this.#granted.splice(0)) {
-			for (const pending of messages) {
-				if (unapplied.mayChange(pending.message.ids, index)) {
-					this.#granted.push({ index, messages: [pending] });
-				} else {
-					this.#confirm(pending);
-				}
 			}
 		}
 	}
@@ -145,7 +115,6 @@ export class LessorRequests {
 		for (const pending of this.#pending.all()) {
 			this.#fail(pending, CODES.not_leader.code);
 		}
-		this.#queued = [];
 		this.#rounds.clear();
 		this.#granted = [];
 		assert(this.#count === 0, () => `${this.#count} leases are still counted after all requests failed`);

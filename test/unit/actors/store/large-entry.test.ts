@@ -48,18 +48,19 @@ function finish(leader) {
 
 for (const [name, deletion] of Object.entries(DELETIONS)) {
 	test(`store: large entry: another lease is renewed during ${name}`, () => {
-		const { leader, last } = applying([deletion, put('later')]);
+		const { leader } = applying([deletion, put('later')]);
+		leader.request([LARGE]);
 		const renewal = leader.request([BYSTANDER]);
-		leader.confirm(last);
+		leader.confirm();
 		assert.deepEqual(leader.response(renewal)?.granted, [60]);
 	});
 }
 
 test('store: large entry: a renewal waits for a grant or a revocation of its own lease', () => {
-	const { leader, last } = applying([revoke(LARGE), revoke(BYSTANDER)]);
+	const { leader } = applying([revoke(LARGE), revoke(BYSTANDER)]);
 	leader.commit([command({ kind: COMMAND_KIND.lease_grant, body: encodeLeaseGrant({ id: 3n, ttl: 30 }) })]);
 	const renewals = [LARGE, BYSTANDER, 3n].map((id) => leader.request([id]));
-	leader.confirm(last + 1);
+	leader.confirm();
 	finish(leader);
 	assert.deepEqual(
 		renewals.map((id) => leader.response(id)?.granted),
@@ -75,10 +76,10 @@ test('store: large entry: a renewal waits for committed entries that the store h
 });
 
 test('store: large entry: a member that has lost its leadership meanwhile renews nothing', () => {
-	const { leader, last } = applying([revoke(LARGE)]);
+	const { leader } = applying([revoke(LARGE)]);
 	const renewal = leader.request([BYSTANDER]);
 	leader.role('follower', 3);
-	leader.confirm(last);
+	leader.confirm();
 	finish(leader);
 	assert.equal(leader.response(renewal)?.code, CODES.not_leader.code);
 });

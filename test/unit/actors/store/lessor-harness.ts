@@ -1,4 +1,5 @@
 /** A member's store with the test in the role of Raft: the test decides when it is the leader, and when its proposals are committed. */
+import { LeaseReads } from '../../../../src/actors/raft/lease-reads.ts';
 import type { Index, RequestId, Slot, Term } from '../../../../src/base/brand.ts';
 import { workerIdOf } from '../../../../src/base/brand.ts';
 import { COMMAND_KIND, decodeCommand } from '../../../../src/protocol/command.ts';
@@ -15,6 +16,7 @@ export class Leader {
 	readonly store: StoreHarness;
 	term = 2;
 	#requests = 0;
+	readonly #reads = new LeaseReads();
 
 	private constructor(store: StoreHarness) {
 		this.store = store;
@@ -48,7 +50,8 @@ export class Leader {
 	}
 
 	commit(payloads: readonly Uint8Array[]): void {
-		this.store.apply(payloads, ENTRY_KIND.command, this.term);
+		const { first } = this.store.apply(payloads, ENTRY_KIND.command, this.term);
+		this.#reads.appended(payloads.map((data, i) => ({ index: first + i, data })));
 		this.store.actor.endIteration();
 	}
 
@@ -93,13 +96,15 @@ export class Leader {
 		return id;
 	}
 
-	/** Grants the pending ReadIndex rounds at this index. */
-	confirm(index = this.applied): void {
+	/** Grants the pending ReadIndex rounds at this index, or else at the one that the raft actor would choose. */
+	confirm(index: number | null = null): void {
 		this.store.actor.endIteration();
 		const rounds = this.store.all('lease_read_index').filter(({ requestId: round }) => workerIdOf(round) === 4_095);
 		this.store.posted.splice(0, this.store.posted.length, ...this.store.posted.filter(({ message }) => message.kind !== 'lease_read_index'));
-		for (const { requestId: round } of rounds) {
-			this.store.actor.receive({ kind: 'read_granted', requestId: round, index: index as Index });
+		for (const round of rounds) {
+			this.#reads.begin(round);
+			const granted = this.#reads.end({ kind: 'read_granted', requestId: round.requestId, index: this.applied as Index });
+			this.store.actor.receive({ ...granted, index: index ?? granted.index });
 		}
 		this.store.actor.endIteration();
 	}

@@ -146,12 +146,15 @@ test('lessor: renew: the response waits for a round that confirms leadership, an
 	assert.deepEqual(leader.commitExpiries(), [[7n]]);
 });
 
-test('lessor: renew: the requests of an iteration share a round', () => {
+test('lessor: renew: each request has its own read, which names its leases', () => {
 	const leader = Leader.leading();
 	leader.request([7n]);
 	leader.request([8n], false);
 	leader.store.actor.endIteration();
-	assert.equal(leader.store.all('lease_read_index').length, 1);
+	assert.deepEqual(
+		leader.store.all('lease_read_index').map(({ ids }) => ids),
+		[[7n], [8n]],
+	);
 });
 
 test('lessor: renew: a request sees a lease granted before its round, even if the grant is applied later', () => {
@@ -335,7 +338,7 @@ test('lessor: renewals: while the store waits for a checkpoint, only a lease tha
 	leader.store.environment.mustWait = true;
 	leader.commit([command({ kind: COMMAND_KIND.lease_revoke, body: pb.LeaseRevokeRequest.encode({ ID: longFromBigint(8n) }).finish() })]);
 	const renewals = [leader.request([7n]), leader.request([8n])];
-	leader.confirm(leader.applied + 1);
+	leader.confirm();
 	assert.deepEqual(
 		renewals.map((id) => leader.response(id)?.remaining),
 		[[2], undefined],
