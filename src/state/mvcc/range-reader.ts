@@ -7,7 +7,7 @@ import { assert } from '../../base/assert.ts';
 import { ByteArena } from '../../base/byte-arena.ts';
 import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
-import { keyValueSizeAt, mustGetHistory, mustPeekHistory, peekBody, readBody, verifyRecord } from './history.ts';
+import { isCompressedAt, keyValueSizeAt, mustGetHistory, mustPeekHistory, peekBody, readBody, verifyRecord } from './history.ts';
 import type { CountTask, KeyCounts } from './key-counts.ts';
 import { keyAfter, toKeyRange } from './key-range.ts';
 import { type LatestRecord, UNKNOWN_BYTES } from './latest-record.ts';
@@ -266,10 +266,12 @@ export function peekBodyAt(view: ReadView, main: number, sub: number): KeyValueB
 	return peekBody(view, main, sub, mustPeekHistory(view, main, sub, MISSING_REASON));
 }
 
-/** Returns the size of a key-value without decompressing it. */
+/** Returns the size of a key-value without decompressing it. Only a compressed body states its size. Any other is verified when it is read. */
 export function bodySizeAt(view: ReadView, main: number, sub: number): number {
 	const record = mustPeekHistory(view, main, sub, MISSING_REASON);
-	verifyRecord(main, sub, record, 0, record.length);
+	if (isCompressedAt(record, 0)) {
+		verifyRecord(main, sub, record, 0, record.length);
+	}
 	return keyValueSizeAt(record, 0, record.length);
 }
 

@@ -3,6 +3,7 @@ import { assert } from '../../base/assert.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { missingRecord } from '../../base/store-record.ts';
 import { getHeader, revisionKey } from './history.ts';
+import { nextJumpsFar } from './jump-pointers.ts';
 import type { LatestRecord } from './latest-record.ts';
 
 /** A position in history. */
@@ -28,8 +29,13 @@ export function findVisible(view: ReadView, latest: LatestRecord, revision: numb
 	if (!isHidden(latest.main, latest.sub)) {
 		return latest.tombstone ? null : { main: latest.main, sub: latest.sub };
 	}
-	let main = latest.main;
-	let sub = latest.sub;
+	// The `latest` record has a copy of the first jump pointer, which often saves a lookup.
+	const isJumpHidden = isHidden(latest.jumpMain, latest.jumpSub);
+	if (!isJumpHidden && jumpsToPreviousPut(latest)) {
+		return { main: latest.jumpMain, sub: latest.jumpSub };
+	}
+	let main = isJumpHidden ? latest.jumpMain : latest.main;
+	let sub = isJumpHidden ? latest.jumpSub : latest.sub;
 	for (;;) {
 		const fromMain = main;
 		const fromSub = sub;
@@ -51,4 +57,9 @@ export function findVisible(view: ReadView, latest: LatestRecord, revision: numb
 		const isOlder = main < fromMain || (main === fromMain && sub < fromSub);
 		assert(isOlder, () => `record ${fromMain}.${fromSub} points to ${main}.${sub}, which is not older`);
 	}
+}
+
+/** True if the jump pointer is known to lead to the record's predecessor, and that is no tombstone. A tombstone has version 0. */
+function jumpsToPreviousPut({ version, create, depth, jumpMain }: LatestRecord): boolean {
+	return version > 1 && create <= jumpMain && !nextJumpsFar(depth - 1);
 }

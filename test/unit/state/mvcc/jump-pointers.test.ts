@@ -51,6 +51,16 @@ test('mvcc: jump pointers: a key created and deleted 2,000 times is found at eac
 	});
 });
 
+test('mvcc: jump pointers: the first version of a key that was overwritten once is found without a lookup', () => {
+	const subject = new Subject();
+	const key = Uint8Array.of(1);
+	const put = () => subject.raw({ kind: 'put', key, value: key, lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false }).revision;
+	const first = put();
+	put();
+	const record = subject.engine.read((view) => subject.latest.get(view, key));
+	assert.deepEqual(findVisible({ get: () => assert.fail('history was read') }, record, first), { main: first, sub: 0 });
+});
+
 /** Writes ten versions of a key before each of 300 compactions, and searches for the pinned first version. */
 function searchPinned({ hasFarJumps }: { readonly hasFarJumps: boolean }) {
 	const subject = new Subject();
