@@ -93,6 +93,14 @@ function renewalsDuringWrites(placement) {
 		assert.ok(median <= 1.25, `${median} RTTs`);
 	});
 
+	test('sim: round trips: during writes, a TTL query with keys takes one on every member', () => {
+		const cluster = busyCluster(placement);
+		assert.deepEqual(
+			[1, 2, 3].map((slot) => cluster.unary(slot, 'Lease/LeaseTimeToLive', { ID: grantOf(LEASE).ID, keys: true })),
+			[1, 1, 1],
+		);
+	});
+
 	// The link from the acknowledging follower to the leader hangs, so the leader cannot learn of the commit from it.
 	for (const [method, id, ttl] of [
 		['LeaseRevoke', LEASE, 0],

@@ -100,23 +100,32 @@ function timeToLive(context: LeaseContext, request: Uint8Array, call: RpcCall, i
 		failMalformed(call);
 		return;
 	}
-	const { worker } = context;
-	worker.requestLease(parsed.id, false, (code, remaining, granted) => {
-		if (code !== CODES.ok.code) {
-			failWithCode(call, code);
-		} else if (granted === 0 || !parsed.keys) {
-			sendTimeToLive(context, call, { id: parsed.id, remaining, granted, withKeys: false, identity });
-		} else {
-			// The keys are read locally, once this member has caught up with the leader.
-			worker.awaitLinearizable((refusal) => {
-				if (refusal !== CODES.ok.code) {
-					failWithCode(call, refusal);
-				} else if (!call.isOver) {
-					context.scheduler.run(call, () => sendTimeToLive(context, call, { id: parsed.id, remaining, granted, withKeys: true, identity }));
-				}
-			});
+	const { id, keys: withKeys } = parsed;
+	let ttl: LeaseTtl = { id, remaining: 0, granted: 0, withKeys, identity };
+	let failure: number = CODES.ok.code;
+	// The keys are read locally, once this member has caught up with the leader. Both waits run concurrently, because each takes an RTT.
+	let waits = withKeys ? 2 : 1;
+	const waited = (code: number): void => {
+		failure ||= code;
+		waits -= 1;
+		if (waits > 0) {
+			return;
 		}
+		if (failure !== CODES.ok.code) {
+			failWithCode(call, failure);
+		} else if (!withKeys) {
+			sendTimeToLive(context, call, ttl);
+		} else if (!call.isOver) {
+			context.scheduler.run(call, () => sendTimeToLive(context, call, ttl));
+		}
+	};
+	context.worker.requestLease(id, false, (code, remaining, granted) => {
+		ttl = { id, remaining, granted, withKeys, identity };
+		waited(code);
 	});
+	if (withKeys) {
+		context.worker.awaitLinearizable(waited);
+	}
 }
 
 interface LeaseTtl {
