@@ -50,9 +50,9 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 	{
 		name: 'renewal-without-a-round',
 		about: 'a leader that may have been deposed renews a lease: etcd-io/etcd#15247',
-		file: 'src/actors/store/lessor/requests.ts',
-		find: 'this.#rounds.set(this.#ports.requestReadIndex(message.ids, message.witness), pending);',
-		replace: 'this.#confirm(pending);',
+		file: 'src/actors/raft/raft-actor.ts',
+		find: "core.step({ kind: 'read_index', requestId: message.requestId, witness: message.witness });",
+		replace: "this.#respond({ kind: 'read_granted', requestId: message.requestId, index: 0 as Index });",
 		seedsMax: 300,
 		focus: 'leases',
 	},
