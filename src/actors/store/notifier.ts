@@ -17,7 +17,7 @@ export class StoreNotifier {
 	readonly #options: StoreNotifierOptions;
 	readonly #ports: StorePorts;
 	/** True if any tenant existed at the last call to tenants(). */
-	hasTenants = false;
+	#hasTenants = false;
 
 	constructor(options: StoreNotifierOptions, ports: StorePorts) {
 		this.#options = options;
@@ -34,9 +34,9 @@ export class StoreNotifier {
 
 	/** Notifies the API workers that the tenants changed. Skipped if no tenant exists now and none existed at the previous call. */
 	tenants(): void {
-		const hadTenants = this.hasTenants;
-		this.hasTenants = this.#ports.environment.engine.read(listTenants).length > 0;
-		if (hadTenants || this.hasTenants) {
+		const hadTenants = this.#hasTenants;
+		this.#hasTenants = this.#ports.environment.engine.read(listTenants).length > 0;
+		if (hadTenants || this.#hasTenants) {
 			postToAll(this.#ports.outbox, 'api', { kind: 'tenants_changed' }, this.#options.apiWorkers);
 		}
 	}

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toEarlyAckRequestId } from '../../../../src/base/brand.ts';
 import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
+import { etcdserverpb } from '../../../../src/protocol/etcdpb/generated/messages.js';
+import { encodeLeaseGrant } from '../../../../src/protocol/etcdpb/lease-codec.ts';
 import { wakesReceiver } from '../../../../src/protocol/wake-ups.ts';
 import { readBody } from '../../../../src/state/mvcc/history.ts';
 import { decodeKeyValue } from '../../../../src/state/mvcc/stored-key-value.ts';
@@ -55,15 +57,71 @@ test('store: commits: a command that changes more than keys and leases is commit
 	assert.deepEqual([last.visible, wakesReceiver(last)], [3, true]);
 });
 
-test('store: commits: every batch is committed while there is a tenant', () => {
+test('store: commits: every write of a tenant with a small limit is committed', () => {
 	const { harness, engine, put } = open();
 	const limits = { keys: 10, bytes: null, requests: null, watches: null, leases: null };
 	const uncommitted = [encodeTenant({ name: 't', prefix: bytes('/'), user: '', role: '', limits }), bytes('{"removed":"t"}')].map((body) => {
 		harness.applyCommand(COMMAND_KIND.tenant, body);
-		put('a');
+		put('/a');
 		return engine.hasUncommitted;
 	});
 	assert.deepEqual(uncommitted, [false, true]);
+});
+
+/** A store whose tenant under "/" has a commit threshold of 2.6 keys. */
+function openWithTenant() {
+	const opened = open();
+	const limits = { keys: 1_114, bytes: null, requests: null, watches: null, leases: null };
+	opened.harness.applyCommand(COMMAND_KIND.tenant, encodeTenant({ name: 't', prefix: bytes('/'), user: '', role: '', limits }));
+	const applyEarlyAck = (kind, body) => {
+		opened.harness.apply([putCommand('', toEarlyAckRequestId(0, 1), { kind, body })]);
+		opened.harness.actor.endIteration();
+	};
+	return { ...opened, applyEarlyAck };
+}
+
+test("store: commits: a tenant's writes are committed once it is near a limit, and other writes are not", () => {
+	const { engine, put } = openWithTenant();
+	const uncommitted = ['/a', '/b', '/c', '/c', 'other'].map((key) => {
+		put(key);
+		return engine.hasUncommitted;
+	});
+	assert.deepEqual(uncommitted, [true, true, false, false, true]);
+});
+
+test('store: commits: the deletion that takes a tenant away from its limit is committed, and the next one is not', () => {
+	const { engine, put, applyEarlyAck } = openWithTenant();
+	for (const key of ['/a', '/b', '/c']) {
+		put(key);
+	}
+	const uncommitted = ['/a', '/b'].map((key) => {
+		applyEarlyAck(COMMAND_KIND.delete_range, etcdserverpb.DeleteRangeRequest.encode({ key: bytes(key) }).finish());
+		return engine.hasUncommitted;
+	});
+	assert.deepEqual(uncommitted, [false, true]);
+});
+
+test('store: commits: a lease grant is committed while there is a tenant', () => {
+	const { engine, put, applyEarlyAck } = openWithTenant();
+	put('other');
+	applyEarlyAck(COMMAND_KIND.lease_grant, encodeLeaseGrant({ id: 5n, ttl: 60 }));
+	assert.equal(engine.hasUncommitted, false);
+});
+
+test("store: commits: the gauge of a tenant's keys includes uncommitted writes", () => {
+	const { harness, put } = openWithTenant();
+	put('/a');
+	const { values } = harness.actor.metrics().find(({ name }) => name === 'quorate_tenant_keys');
+	assert.deepEqual(values, [{ labels: { tenant: 't' }, value: 1 }]);
+});
+
+test('store: commits: the report of a commit does not wake an idle watch worker, but new records do', () => {
+	const { harness, put, send } = open();
+	put('a', 'v', requestId(0, 1));
+	send({ kind: 'subscribe', workerId: 0 });
+	put('b');
+	const changed = harness.all('changed');
+	assert.deepEqual([changed.at(0), changed.at(-1)].map(wakesReceiver), [false, true]);
 });
 
 test('store: commits: writes that no reader needs are committed once a second', () => {
