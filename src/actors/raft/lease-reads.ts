@@ -6,7 +6,7 @@
 import type { Index } from '../../base/brand.ts';
 import { NumberMap } from '../../base/number-map.ts';
 import { COMMAND_KIND, commandKindOf, decodeCommand } from '../../protocol/command.ts';
-import { decodeLeaseExpire, decodeLeaseGrant, decodeLeaseRevoke } from '../../protocol/etcdpb/lease-codec.ts';
+import { decodeLeaseExpire, ID_FIELD, readLeaseId } from '../../protocol/etcdpb/lease-ids.ts';
 import type { LeaseReadIndex } from '../../protocol/lease-messages.ts';
 import type { ReadGranted, Refused } from '../../protocol/messages.ts';
 import type { Entry } from '../../raft/state.ts';
@@ -60,6 +60,5 @@ function leasesChangedBy(data: Uint8Array): readonly bigint[] {
 	if (kind === COMMAND_KIND.lease_expire) {
 		return decodeLeaseExpire(command.body) ?? NO_LEASES;
 	}
-	const request = kind === COMMAND_KIND.lease_grant ? decodeLeaseGrant(command.body) : decodeLeaseRevoke(command.body);
-	return request === null ? NO_LEASES : [request.id];
+	return [readLeaseId(command.body, kind === COMMAND_KIND.lease_grant ? ID_FIELD.grant : ID_FIELD.revoke)];
 }

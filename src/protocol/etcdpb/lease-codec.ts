@@ -25,7 +25,6 @@ const TAG_MESSAGE_2 = 0x12;
 const TAG_NUMBER_3 = 0x18;
 const TAG_NUMBER_4 = 0x20;
 const TAG_MESSAGE_5 = 0x2a;
-const ID_BYTES = 8;
 
 /** One writer per thread is enough, because encoding is never reentrant. */
 const writer = new ProtoWriter();
@@ -68,23 +67,6 @@ export function decodeLeaseCheckpoint(bytes: Uint8Array): readonly Checkpoint[] 
 export function encodeLeaseCheckpoint(checkpoints: readonly Checkpoint[]): Uint8Array {
 	const rows = checkpoints.map(({ id, remaining }) => ({ ID: longFromBigint(id), remaining_TTL: longFromNumber(remaining) }));
 	return LeaseCheckpointRequest.encode({ checkpoints: rows }).finish();
-}
-
-/** The body is a list of big-endian 8-byte IDs. */
-export function decodeLeaseExpire(bytes: Uint8Array): readonly bigint[] | null {
-	if (bytes.length % ID_BYTES !== 0) {
-		return null;
-	}
-	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-	return Array.from({ length: bytes.length / ID_BYTES }, (_, i) => view.getBigInt64(i * ID_BYTES));
-}
-
-export function encodeLeaseExpire(ids: readonly bigint[]): Uint8Array {
-	const view = new DataView(new ArrayBuffer(ids.length * ID_BYTES));
-	ids.forEach((id, i) => {
-		view.setBigInt64(i * ID_BYTES, id);
-	});
-	return new Uint8Array(view.buffer);
 }
 
 export function encodeLeaseGrantResponse(header: ResponseHeader, { id, ttl }: GrantResult): Uint8Array {

@@ -18,7 +18,8 @@ import {
 	LEASES_LOADED_MAX,
 } from '../../../base/limits.ts';
 import { COMMAND_KIND } from '../../../protocol/command.ts';
-import { encodeLeaseCheckpoint, encodeLeaseExpire } from '../../../protocol/etcdpb/lease-codec.ts';
+import { encodeLeaseCheckpoint } from '../../../protocol/etcdpb/lease-codec.ts';
+import { encodeLeaseExpire } from '../../../protocol/etcdpb/lease-ids.ts';
 import type { LeaseRequestMessage } from '../../../protocol/lease-messages.ts';
 import type { Checkpoint, LeaseChange } from '../../../state/lease/execute.ts';
 import { LeaseSchedule } from '../../../state/lease/lease-schedule.ts';

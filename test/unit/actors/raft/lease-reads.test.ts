@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import { LeaseReads } from '../../../../src/actors/raft/lease-reads.ts';
 import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
-import { encodeLeaseExpire, encodeLeaseGrant } from '../../../../src/protocol/etcdpb/lease-codec.ts';
+import { encodeLeaseGrant } from '../../../../src/protocol/etcdpb/lease-codec.ts';
+import { encodeLeaseExpire } from '../../../../src/protocol/etcdpb/lease-ids.ts';
 import { command, putCommand } from '../store/store-harness.ts';
 
 const READ_INDEX = 99;

@@ -3,19 +3,18 @@ import { test } from 'node:test';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import {
 	decodeLeaseCheckpoint,
-	decodeLeaseExpire,
 	decodeLeaseGrant,
 	decodeLeaseKeepAlive,
 	decodeLeaseRevoke,
 	decodeLeaseTimeToLive,
 	encodeLeaseCheckpoint,
-	encodeLeaseExpire,
 	encodeLeaseGrant,
 	encodeLeaseGrantResponse,
 	encodeLeaseKeepAliveResponse,
 	encodeLeaseLeasesResponse,
 	encodeLeaseTimeToLiveResponse,
 } from '../../../../src/protocol/etcdpb/lease-codec.ts';
+import { decodeLeaseExpire, encodeLeaseExpire } from '../../../../src/protocol/etcdpb/lease-ids.ts';
 import { longFromBigint } from '../../../../src/protocol/etcdpb/long-id.ts';
 import { encodeHeaderField, makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
 import fc from '../../../support/fast-check.ts';

@@ -6,7 +6,8 @@ import { COMMAND_KIND, type CommandKind, decodeCommand, encodeCommand } from '..
 import { encodeRaise } from '../../../../src/protocol/etcdpb/alarm-codec.ts';
 import { etcdserverpb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { encodeCompact } from '../../../../src/protocol/etcdpb/kv-codec.ts';
-import { encodeLeaseExpire, encodeLeaseGrant } from '../../../../src/protocol/etcdpb/lease-codec.ts';
+import { encodeLeaseGrant } from '../../../../src/protocol/etcdpb/lease-codec.ts';
+import { encodeLeaseExpire } from '../../../../src/protocol/etcdpb/lease-ids.ts';
 import { longFromBigint } from '../../../../src/protocol/etcdpb/long-id.ts';
 import { checkRange } from '../../../../src/state/auth/check.ts';
 import { checkLeaseList, checkLeaseWrite, checkTimeToLive } from '../../../../src/state/auth/check-lease.ts';
