@@ -43,8 +43,10 @@ interface CatchUp {
 	readonly isFar: boolean;
 	/** The first revision of the next slice. */
 	position: number;
-	/** The revisions that it may still rewind. This starts at its initial lag, so rewinding at most doubles the history that it reads. */
-	rewindBudget: number;
+	/** A pause may repeat all that has been read, and revisions differ in size. The number of pauses therefore bounds the delay of its watchers. */
+	pausesLeft: number;
+	/** The first revision that it read. A watcher that starts much earlier gets a catch-up of its own. */
+	readonly start: number;
 	isPaused: boolean;
 	/** Set while the revision before `position` is large and is being distributed. */
 	large: LargeRevision | null;
@@ -55,6 +57,7 @@ const WAITING_RETRIED_MAX = WATCH_CATCH_UP_WATCHERS_MAX;
 
 /** Only catch-ups with at most this many watchers check for credit before reading. In a larger catch-up, some stream usually has credit. */
 const CREDIT_CHECK_WATCHERS_MAX = 4;
+const PAUSES_MAX = 4;
 
 export class CatchUps {
 	readonly #sliceRecords: number;
@@ -138,7 +141,7 @@ export class CatchUps {
 
 	/** Returns null if no catch-up can rewind to `position`. */
 	#maybeRewind(position: number): CatchUp | null {
-		const catchUp = this.#catchUps.find((each) => canRewind(each, position));
+		const catchUp = this.#catchUps.find((each) => this.#canRewind(each, position));
 		if (catchUp === undefined) {
 			return null;
 		}
@@ -147,12 +150,12 @@ export class CatchUps {
 			for (const watcher of catchUp.index.watchers()) {
 				watcher.next = Math.max(watcher.next, catchUp.position);
 			}
+			catchUp.pausesLeft -= 1;
 			catchUp.isPaused = true;
 			this.#timer.run(() => {
 				catchUp.isPaused = false;
 			});
 		}
-		catchUp.rewindBudget -= catchUp.position - position;
 		catchUp.position = position;
 		return catchUp;
 	}
@@ -163,7 +166,7 @@ export class CatchUps {
 		if (isFull || this.#catchUps.length >= WATCH_CATCH_UPS_MAX) {
 			return null;
 		}
-		const catchUp = { index: new WatchIndex(), isFar, position, rewindBudget: liveRevision - position, isPaused: false, large: null };
+		const catchUp = { index: new WatchIndex(), isFar, position, start: position, pausesLeft: PAUSES_MAX, isPaused: false, large: null };
 		this.#catchUps.push(catchUp);
 		return catchUp;
 	}
@@ -220,8 +223,9 @@ export class CatchUps {
 	#canJoin(catchUp: CatchUp, position: number): boolean {
 		return position >= catchUp.position && position < catchUp.position + this.#sliceRecords && catchUp.index.size < WATCH_CATCH_UP_WATCHERS_MAX;
 	}
-}
 
-function canRewind({ index, position, rewindBudget, large }: CatchUp, to: number): boolean {
-	return to < position && position - to <= rewindBudget && large === null && index.size < WATCH_CATCH_UP_WATCHERS_MAX;
+	#canRewind({ index, position, start, pausesLeft, isPaused, large }: CatchUp, to: number): boolean {
+		const isNear = to < position && to > start - this.#sliceRecords;
+		return isNear && (isPaused || pausesLeft > 0) && large === null && index.size < WATCH_CATCH_UP_WATCHERS_MAX;
+	}
 }

@@ -86,6 +86,10 @@ test('watch: catch-ups: watchers that keep arriving do not hold back the first o
 	assert.equal(arriveOneByOne(100).valuesOf(1).length, PUTS);
 });
 
+test('watch: catch-ups: a watcher is sent back at most four times', () => {
+	assert.equal(arriveOneByOne(PUTS / 4 + 6).valuesOf(1).length, PUTS);
+});
+
 test('watch: catch-ups: after a rewind, no history is read until the timer fires', () => {
 	const { harness, valuesOf } = arriveOneByOne(20, {});
 	harness.settle();
