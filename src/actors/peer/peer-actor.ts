@@ -24,6 +24,8 @@ import { SpaceReservations } from './space-reservations.ts';
 /** Per-topic limits on pending queries from peers. Hash queries have a lower limit, because hashing is slow. */
 const QUERIES_MAX = 64;
 const HASHES_MAX = 16;
+/** Each API worker of each member can have several batches in flight. The lessor bounds the total number of their leases. */
+const LEASE_QUERIES_MAX = 2_048;
 const NO_LEASES: LeaseResponse = { code: CODES.too_many_requests.code, remaining: [], granted: [] };
 const NO_HASH: PeerHash = { code: CODES.too_many_requests.code, applied: 0, revision: 0, compactRevision: -1, hash: 0 };
 const REMOVED = 'this member has been permanently removed from the cluster; to rejoin, delete its data directory and add it as a new member';
@@ -170,7 +172,7 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 
 	onLeaseRequest({ ids, renew, witness }: LeaseRequest, done: (result: LeaseResponse) => void): void {
 		const post = (requestId: RequestId): void => this.#outbox.post('store', { kind: 'lease_request', requestId, by: 'peer', ids, renew, witness });
-		this.#queries.send({ topic: 'leases', pendingMax: QUERIES_MAX }, post, (result: LeaseResponse | null) => done(result ?? NO_LEASES));
+		this.#queries.send({ topic: 'leases', pendingMax: LEASE_QUERIES_MAX }, post, (result: LeaseResponse | null) => done(result ?? NO_LEASES));
 	}
 
 	onHashRequest(revision: number, done: (hash: PeerHash) => void, isCompaction = false): void {
