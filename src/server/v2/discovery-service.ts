@@ -36,7 +36,7 @@ const LOOPBACK = /^https?:\/\/(localhost|127\.[\d.]+|\[::1\])(:\d+)?$/;
 const encoder = new TextEncoder();
 
 export function discoveryServiceRoute(ports: DiscoveryServicePorts): HttpRoute {
-	return methodRoute('GET', '/new', (request, response) => handleNew(request, response, ports));
+	return methodRoute('GET', '/new', (request, response) => ports.worker.v2Watches.awaitWrites(() => handleNew(request, response, ports)));
 }
 
 function handleNew(request: IncomingMessage, response: ServerResponse, ports: DiscoveryServicePorts): void {

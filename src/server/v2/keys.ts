@@ -136,7 +136,7 @@ function read(exchange: Admitted): void {
 	const { parameters } = exchange;
 	const what = { path: Buffer.from(exchange.path, 'latin1'), recursive: parameters.recursive };
 	if (exchange.request.method !== 'GET' || !parameters.quorum) {
-		exchange.worker.awaitPromises(() => afterWrites(exchange, () => serveRead(exchange, what)));
+		afterWrites(exchange, () => serveRead(exchange, what));
 	} else if (isAccepted(exchange, read)) {
 		exchange.worker.awaitLinearizable((code) => {
 			if (code !== CODES.ok.code) {
@@ -155,14 +155,17 @@ function isAccepted(exchange: Admitted, retry: (exchange: Admitted) => void): bo
 	return acceptOrRedirect(exchange, routing, () => retry(exchange));
 }
 
+/** Waits until the reader sees every write that this member has acknowledged, and on the leader also those of the followers. */
 function afterWrites(exchange: Admitted, serve: () => void): void {
-	exchange.worker.v2Watches.awaitWrites((code) => {
+	const { worker, response } = exchange;
+	const done = (code: number): void => {
 		if (code !== CODES.ok.code) {
 			sendRaftError(exchange, code);
-		} else if (!isAbandoned(exchange.response)) {
+		} else if (!isAbandoned(response)) {
 			serve();
 		}
-	});
+	};
+	worker.awaitPromises(() => worker.v2Watches.awaitWrites(done));
 }
 
 /** Serves a read immediately, or queues it if it is a large listing. */
