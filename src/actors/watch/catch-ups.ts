@@ -4,14 +4,10 @@
  *
  * A limited number of catch-ups run round-robin. Part of that capacity is reserved for watchers that are only slightly behind, so that a reconnecting
  * client does not wait for clients that read the whole history. If no catch-up is available, the watcher is queued.
- *
- * After a reconnection, watchers resume at similar revisions, but arrive one by one. A catch-up therefore rewinds for a watcher that it has passed,
- * which costs less than a second catch-up. It then pauses briefly, because etcd's client sends its next watch only after the last one was created.
  */
 import { assert } from '../../base/assert.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { WATCH_CATCH_UP_WATCHERS_MAX, WATCH_CATCH_UPS_MAX, WATCH_FAR_CATCH_UPS_MAX, WATCH_SLICE_BYTES } from '../../base/limits.ts';
-import type { Executor } from '../../protocol/interfaces/executor.ts';
 import { readHistoryGap } from '../../state/mvcc/history-gap.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { readSlice, type Slice } from '../../state/watch/history-slice.ts';
@@ -43,11 +39,6 @@ interface CatchUp {
 	readonly isFar: boolean;
 	/** The first revision of the next slice. */
 	position: number;
-	/** A pause may repeat all that has been read, and revisions differ in size. The number of pauses therefore bounds the delay of its watchers. */
-	pausesLeft: number;
-	/** The first revision that it read. A watcher that starts much earlier gets a catch-up of its own. */
-	readonly start: number;
-	isPaused: boolean;
 	/** Set while the revision before `position` is large and is being distributed. */
 	large: LargeRevision | null;
 }
@@ -57,24 +48,21 @@ const WAITING_RETRIED_MAX = WATCH_CATCH_UP_WATCHERS_MAX;
 
 /** Only catch-ups with at most this many watchers check for credit before reading. In a larger catch-up, some stream usually has credit. */
 const CREDIT_CHECK_WATCHERS_MAX = 4;
-const PAUSES_MAX = 4;
 
 export class CatchUps {
 	readonly #sliceRecords: number;
 	readonly #feed: CatchUpFeed;
-	readonly #timer: Executor;
 	/** In round-robin order. */
 	readonly #catchUps: CatchUp[] = [];
 	readonly #waiting = new Set<Watcher>();
 
-	constructor(sliceRecords: number, feed: CatchUpFeed, timer: Executor) {
-		this.#timer = timer;
+	constructor(sliceRecords: number, feed: CatchUpFeed) {
 		this.#sliceRecords = sliceRecords;
 		this.#feed = feed;
 	}
 
 	get isIdle(): boolean {
-		return this.#catchUps.every(({ isPaused }) => isPaused);
+		return this.#catchUps.length === 0;
 	}
 
 	/** The lowest revision that a catch-up or a queued watcher has yet to read, or infinity if there is none. */
@@ -93,8 +81,7 @@ export class CatchUps {
 			this.#feed.makeLive(watcher);
 			return;
 		}
-		const { next } = watcher;
-		const catchUp = this.#catchUps.find((each) => this.#canJoin(each, next)) ?? this.#maybeRewind(next) ?? this.#begin(next, liveRevision);
+		const catchUp = this.#catchUps.find((each) => this.#canJoin(each, watcher.next)) ?? this.#begin(watcher.next, liveRevision);
 		if (catchUp === null) {
 			this.#waiting.add(watcher);
 		} else {
@@ -108,11 +95,10 @@ export class CatchUps {
 	}
 
 	step(): void {
-		const catchUp = this.#catchUps.find(({ isPaused }) => !isPaused);
+		const catchUp = this.#catchUps.shift();
 		if (catchUp === undefined) {
 			return;
 		}
-		this.#catchUps.splice(this.#catchUps.indexOf(catchUp), 1);
 		this.#advance(catchUp);
 		if (catchUp.large !== null || (catchUp.index.size > 0 && catchUp.position <= this.#feed.liveRevision)) {
 			this.#catchUps.push(catchUp);
@@ -139,34 +125,13 @@ export class CatchUps {
 		}
 	}
 
-	/** Returns null if no catch-up can rewind to `position`. */
-	#maybeRewind(position: number): CatchUp | null {
-		const catchUp = this.#catchUps.find((each) => this.#canRewind(each, position));
-		if (catchUp === undefined) {
-			return null;
-		}
-		if (!catchUp.isPaused) {
-			// Invariant: no watcher receives an event twice. Delivery skips the events before a watcher's `next`.
-			for (const watcher of catchUp.index.watchers()) {
-				watcher.next = Math.max(watcher.next, catchUp.position);
-			}
-			catchUp.pausesLeft -= 1;
-			catchUp.isPaused = true;
-			this.#timer.run(() => {
-				catchUp.isPaused = false;
-			});
-		}
-		catchUp.position = position;
-		return catchUp;
-	}
-
 	#begin(position: number, liveRevision: number): CatchUp | null {
 		const isFar = liveRevision - position >= this.#sliceRecords;
 		const isFull = isFar && this.#catchUps.filter((each) => each.isFar).length >= WATCH_FAR_CATCH_UPS_MAX;
 		if (isFull || this.#catchUps.length >= WATCH_CATCH_UPS_MAX) {
 			return null;
 		}
-		const catchUp = { index: new WatchIndex(), isFar, position, start: position, pausesLeft: PAUSES_MAX, isPaused: false, large: null };
+		const catchUp = { index: new WatchIndex(), isFar, position, large: null };
 		this.#catchUps.push(catchUp);
 		return catchUp;
 	}
@@ -222,10 +187,5 @@ export class CatchUps {
 	/** True if the catch-up has capacity and will reach `position` within a few slices. */
 	#canJoin(catchUp: CatchUp, position: number): boolean {
 		return position >= catchUp.position && position < catchUp.position + this.#sliceRecords && catchUp.index.size < WATCH_CATCH_UP_WATCHERS_MAX;
-	}
-
-	#canRewind({ index, position, start, pausesLeft, isPaused, large }: CatchUp, to: number): boolean {
-		const isNear = to < position && to > start - this.#sliceRecords;
-		return isNear && (isPaused || pausesLeft > 0) && large === null && index.size < WATCH_CATCH_UP_WATCHERS_MAX;
 	}
 }

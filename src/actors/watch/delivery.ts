@@ -183,7 +183,7 @@ export class WatchDelivery {
 			}
 			const first = outgoing[0];
 			if (first !== undefined && watcher.next > first.chunk.firstRevision) {
-				outgoing = watcher.next > lastRevision ? NO_CHUNKS : this.#prepare(events, variant, watcher.next);
+				outgoing = this.#prepare(events, variant, watcher.next);
 			}
 			// Events that need several responses are large, and may be fragments.
 			const isBatchable = outgoing.length === 1 && this.#batching?.appliesTo(watcher.stream, watchers.length) === true;

@@ -7,7 +7,6 @@ import { assert } from '../../base/assert.ts';
 import type { EngineReader, ReadView } from '../../base/engine.ts';
 import { WATCH_REVISION_BYTES_MAX, WATCH_REVISION_RECORDS_MAX, WATCH_SLICE_BYTES } from '../../base/limits.ts';
 import { encodeWatchCompacted } from '../../protocol/etcdpb/watch-responses.ts';
-import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { ReaderProvider } from '../../protocol/interfaces/reader-provider.ts';
 import { MESSAGE_PAGE_BYTES } from '../../protocol/interfaces/streamed-message.ts';
 import type { Changed } from '../../protocol/messages.ts';
@@ -47,8 +46,6 @@ export interface FeedParts {
 	readonly streams: WatchStreams;
 	readonly delivery: WatchDelivery;
 	readonly meter: WatchMeter;
-	/** Ends the pause of a catch-up. */
-	readonly timer: Executor;
 }
 
 /** The source of a watch actor's events. */
@@ -113,7 +110,7 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 		this.streamed = new StreamedResponses(this.#pageLimits, this.#streamedPorts);
 		this.#sliceRecords = sliceRecords;
 		this.#parts = parts;
-		this.#catchUps = new CatchUps(sliceRecords, this, parts.timer);
+		this.#catchUps = new CatchUps(sliceRecords, this);
 	}
 
 	get visibleRevision(): number {

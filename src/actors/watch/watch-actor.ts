@@ -56,7 +56,7 @@ export interface WatchPorts {
 	readonly readers: ReaderProvider;
 	/** Runs the tasks that serve lagging watchers. */
 	readonly executor: Executor;
-	/** Runs its work after BATCH_INTERVAL_MILLISECONDS (batching.ts). If null, events are never held, and catch-ups do not pause. */
+	/** Runs its work after BATCH_INTERVAL_MILLISECONDS (batching.ts). If null, events are never held. */
 	readonly batchTimer: Executor | null;
 	readonly clock: Clock;
 	/** The source of events. If null, it is the store's history. */
@@ -96,8 +96,7 @@ export class WatchActor implements Actor<'watch'> {
 		this.#delivery = new WatchDelivery(options, header, { streams: this.#streams, batchTimer: ports.batchTimer });
 		this.#progress = new WatchProgressTimer(options.progressTicks);
 		this.#subscription = ports.notifyStore === null ? null : new Subscription(options.apiWorkers, ports.notifyStore);
-		const timer = ports.batchTimer ?? ports.executor;
-		const parts = { readers: ports.readers, streams: this.#streams, delivery: this.#delivery, meter: this.#meter, timer };
+		const parts = { readers: ports.readers, streams: this.#streams, delivery: this.#delivery, meter: this.#meter };
 		this.#feed = ports.history?.(parts) ?? new WatchFeed(options, parts, ports.pins);
 		this.#scheduleCatchUp = schedulerOf(ports.executor, () => {
 			// This task serves only the lagging watchers. endIteration() serves the live ones.

@@ -8,7 +8,6 @@ import { RecentHistory } from '../../../../src/state/watch/recent-history.ts';
 import { toWatchedKeys } from '../../../../src/state/watch/watched-keys.ts';
 import { Watcher, WatchStream } from '../../../../src/state/watch/watcher.ts';
 import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
-import { put, WatchHarness } from './watch-harness.ts';
 
 const LIVE_REVISION = 50;
 
@@ -49,52 +48,4 @@ function step(hasCredit: boolean): { readonly scans: number; readonly parked: re
 test('watch: catch-ups: a watcher whose stream has no credit is parked without reading the history', () => {
 	assert.deepEqual(step(false), { scans: 0, parked: [7] });
 	assert.deepEqual(step(true), { scans: 1, parked: [] });
-});
-
-const PUTS = 40;
-
-/** Creates a watcher from revision 2 in each of `arrivals` iterations. A slice has four records, so one pass over the history takes ten. */
-function arriveOneByOne(arrivals: number, ports: { readonly batchTimer?: null } = { batchTimer: null }) {
-	const harness = new WatchHarness({ sliceRecords: 4 }, () => {}, ports);
-	harness.commit(...Array.from({ length: PUTS }, (_, i) => put('k', `${i}`)));
-	harness.settle();
-	const valuesOf = (stream: number) => harness.received(stream).flatMap(({ events }) => events.map(({ value }) => Number(value)));
-	for (let stream = 1; stream <= arrivals; stream++) {
-		harness.create(stream, 'k', { startRevision: 2 });
-		harness.iterate();
-	}
-	return { harness, valuesOf };
-}
-
-test('watch: catch-ups: watchers that arrive in different iterations share one pass over the history', () => {
-	const { harness, valuesOf } = arriveOneByOne(5);
-	for (let slice = 0; slice <= PUTS / 4; slice++) {
-		harness.iterate();
-	}
-	assert.deepEqual([valuesOf(1).length, valuesOf(5).length], [PUTS, PUTS]);
-});
-
-test('watch: catch-ups: a rewind neither repeats nor skips an event', () => {
-	const { harness, valuesOf } = arriveOneByOne(30);
-	harness.settle();
-	for (let stream = 1; stream <= 30; stream++) {
-		assert.deepEqual(valuesOf(stream), [...Array(PUTS).keys()]);
-	}
-});
-
-test('watch: catch-ups: watchers that keep arriving do not hold back the first one for ever', () => {
-	assert.equal(arriveOneByOne(100).valuesOf(1).length, PUTS);
-});
-
-test('watch: catch-ups: a watcher is sent back at most four times', () => {
-	assert.equal(arriveOneByOne(PUTS / 4 + 6).valuesOf(1).length, PUTS);
-});
-
-test('watch: catch-ups: after a rewind, no history is read until the timer fires', () => {
-	const { harness, valuesOf } = arriveOneByOne(20, {});
-	harness.settle();
-	const before = valuesOf(20).length;
-	harness.batchTimers.shift()?.();
-	harness.settle();
-	assert.deepEqual([before, valuesOf(1).length, valuesOf(20).length], [0, PUTS, PUTS]);
 });
