@@ -44,6 +44,10 @@ export function decodeLeaseRevoke(bytes: Uint8Array): RevokeOperation | null {
 	return orNull(() => ({ kind: 'lease_revoke', id: bigintFromLong(LeaseRevokeRequest.decode(bytes).ID) }));
 }
 
+export function encodeLeaseRevoke(id: bigint): Uint8Array {
+	return LeaseRevokeRequest.encode({ ID: longFromBigint(id) }).finish();
+}
+
 export function decodeLeaseKeepAlive(bytes: Uint8Array): { readonly id: bigint } | null {
 	return orNull(() => ({ id: bigintFromLong(LeaseKeepAliveRequest.decode(bytes).ID) }));
 }

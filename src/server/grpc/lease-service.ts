@@ -11,6 +11,7 @@ import {
 	decodeLeaseTimeToLive,
 	encodeLeaseGrant,
 	encodeLeaseLeasesResponse,
+	encodeLeaseRevoke,
 	encodeLeaseTimeToLiveResponse,
 } from '../../protocol/etcdpb/lease-codec.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
@@ -86,7 +87,8 @@ function revoke(context: LeaseContext, request: Uint8Array, call: RpcCall, ident
 	if (operation === null) {
 		failMalformed(call);
 	} else {
-		enterGates(REVOKE_GATES, context, call, { kind: COMMAND_KIND.lease_revoke, body: request, identity, operation });
+		// The raft actor reads the ID with a simpler decoder, so the client's unknown fields are dropped.
+		enterGates(REVOKE_GATES, context, call, { kind: COMMAND_KIND.lease_revoke, body: encodeLeaseRevoke(operation.id), identity, operation });
 	}
 }
 

@@ -136,7 +136,7 @@ function read(exchange: Admitted): void {
 	const { parameters } = exchange;
 	const what = { path: Buffer.from(exchange.path, 'latin1'), recursive: parameters.recursive };
 	if (exchange.request.method !== 'GET' || !parameters.quorum) {
-		afterWrites(exchange, () => serveRead(exchange, what));
+		exchange.worker.awaitPromises(() => afterWrites(exchange, () => serveRead(exchange, what)));
 	} else if (isAccepted(exchange, read)) {
 		exchange.worker.awaitLinearizable((code) => {
 			if (code !== CODES.ok.code) {
@@ -155,7 +155,7 @@ function isAccepted(exchange: Admitted, retry: (exchange: Admitted) => void): bo
 	return acceptOrRedirect(exchange, routing, () => retry(exchange));
 }
 
-/** Waits until the reader sees every write that this member has acknowledged, and on the leader also those of the followers. */
+/** Waits until the reader sees every write that this member has acknowledged. */
 function afterWrites(exchange: Admitted, serve: () => void): void {
 	const { worker, response } = exchange;
 	const done = (code: number): void => {
@@ -165,7 +165,7 @@ function afterWrites(exchange: Admitted, serve: () => void): void {
 			serve();
 		}
 	};
-	worker.awaitPromises(() => worker.v2Watches.awaitWrites(done));
+	worker.v2Watches.awaitWrites(done);
 }
 
 /** Serves a read immediately, or queues it if it is a large listing. */
