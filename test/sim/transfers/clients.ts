@@ -21,7 +21,7 @@ const CAPPED_KINDS = CALL_KINDS.filter((kind) => kind !== 'sorted list' && kind 
 const BACKOFF = 100 * MILLISECOND;
 const BURST_CALLS = 8;
 const RECOVERED_CALLS_MAX = 3;
-const AUTH_ERRORS = [CODES.invalid_auth_token.text, CODES.user_empty.text, CODES.auth_old_revision.text];
+const AUTH_ERRORS = [CODES.invalid_auth_token.text, CODES.user_empty.text, CODES.auth_old_revision.text, CODES.access_changed.text];
 const QUOTA_ERRORS = [CODES.no_space.text, CODES.compacted.text];
 /** An auth change, or a compaction near the quota, can end a response halfway. */
 const INTERRUPTIONS = [RESET, CODES.read_interrupted.text, CODES.response_lost.text];
