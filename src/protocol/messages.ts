@@ -64,7 +64,7 @@ export interface ReadGranted {
 	readonly requestId: RequestId;
 	readonly index: Index;
 }
-/** Followers may acknowledge the entries up to `index` before this leader knows that they are committed (raft/promises.ts). */
+/** Followers may acknowledge the entries up to `index` before this leader has applied them (raft/promises.ts). */
 export interface Promised {
 	readonly kind: 'promised';
 	readonly index: Index;

@@ -21,7 +21,7 @@ import { type MemberProgress, progressOf } from './member-progress.ts';
 import { adoptMembership } from './membership.ts';
 import type { PersistBatch, RaftOutput, RaftRole } from './output.ts';
 import type { StartedTransfer } from './placement/report.ts';
-import { commitPromised, isPromiseDue } from './promises.ts';
+import { acknowledgeable, commitPromised, isPromiseDue } from './promises.ts';
 import { beginWitness, onPropose, onReadIndex } from './proposals.ts';
 import { onReceived } from './received.ts';
 import { Replica } from './replica.ts';
@@ -117,10 +117,10 @@ export class RaftCore {
 		return this.#replica.mayElect(lastIndex);
 	}
 
-	/** The highest index that this member has promised as the leader of the current term, or 0. */
+	/** The highest index that a follower of this leader may have acknowledged to a client, or 0. */
 	get promised(): Index {
 		const { state } = this.#replica;
-		return state.role === 'leader' ? state.promisedUpTo : (0 as Index);
+		return state.role === 'leader' ? acknowledgeable(this.#replica, state) : (0 as Index);
 	}
 
 	/** The last committed index that is durable in the local WAL. It never decreases, because only uncommitted entries can be truncated. */

@@ -45,6 +45,15 @@ export function isPromiseDue(replica: Replica, state: LeaderState): boolean {
 	return false;
 }
 
+/** A follower can also respond first without a promise: it learns of a commit as early as the leader's own store, and may apply it sooner. */
+export function acknowledgeable({ log }: Replica, state: LeaderState): Index {
+	let index: number = state.promisedUpTo;
+	for (const { awaited } of state.progress.values()) {
+		index = Math.max(index, Math.min(awaited, log.commit));
+	}
+	return index as Index;
+}
+
 interface Recipient {
 	readonly member: Slot;
 	readonly progress: Progress;

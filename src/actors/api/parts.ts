@@ -43,8 +43,8 @@ export function openParts(options: ApiActorOptions, ports: ApiActorPorts) {
 	const reads = new PendingReads({ repeatTicks: options.readRepeatTicks, clock: ports.clock }, admission, store, outbox);
 	const queries = new PendingQueries(() => admission.nextId());
 	const statusQueries = new StatusQueries(admission, queries, outbox);
-	const awaitApplied = (done: ReadDone): void => {
-		reads.addLocal({ deadline: admission.deadline, done, key: null });
+	const awaitApplied = (done: ReadDone, key: Uint8Array | null = null): void => {
+		reads.addLocal({ deadline: admission.deadline, done, key });
 		wake();
 	};
 	return {
@@ -54,6 +54,7 @@ export function openParts(options: ApiActorOptions, ports: ApiActorPorts) {
 		publication,
 		status,
 		reads,
+		awaitApplied,
 		queries,
 		statusQueries,
 		proposals: openProposals(options, ports, { admission, status, publication }),

@@ -161,8 +161,7 @@ export class ActorWorker implements ApiWorker {
 	}
 
 	awaitApplied(done: ReadDone, key: Uint8Array | null = null): void {
-		this.#reads.addLocal({ deadline: this.#admission.deadline, done, key });
-		this.#wakeup.wake();
+		this.#parts.awaitApplied(done, key);
 	}
 
 	awaitPromises(done: AfterPromises): void {

@@ -65,6 +65,19 @@ test('raft: promises: without watchers, promises are made only for forwarded wri
 	deepEqual(promisesOf(member).flat(), [3, 3, 2, 3, 3, 4, 2, 4]);
 });
 
+test("raft: promises: the leader's local reads wait for a forwarded write that commits without a promise", () => {
+	const member = watchedLeader(undefined, false);
+	member.receive(3, TERM, { kind: 'forward_propose', boot: 1, sequence: 1, kinds: [1], proposals: [Buffer.from('x')] });
+	member.step(...[2, 3].map((from) => ({ kind: 'received', envelope: { from, to: 1, term: TERM, message: accepted(3) } })));
+	deepEqual([promisesOf(member), member.core.promised], [[], 3]);
+});
+
+test("raft: promises: the leader's local reads do not wait for its own clients' writes", () => {
+	const member = write(watchedLeader(undefined, false));
+	member.receive(2, TERM, accepted(3));
+	equal(member.core.promised, 0);
+});
+
 test('raft: promises: a follower that has missed three heartbeats gets none', () => {
 	const member = watchedLeader();
 	for (let i = 0; i < 3; i++) {
