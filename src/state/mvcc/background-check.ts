@@ -74,7 +74,7 @@ export class BackgroundCheck {
 	/** Verifies that the key points to a history record of that same key. */
 	#checkKey(view: ReadView, key: Uint8Array, { main, sub, tombstone }: LatestRecord): void {
 		const version = mustGetHistory(view, main, sub, 'it is the newest version of a key');
-		verifyRecord(main, sub, version, 0, version.length);
+		verifyRecord(main, sub, version);
 		const isRight = isTombstoneAt(version, 0) === tombstone && equalBytes(keyOf(version), key);
 		if (!isRight) {
 			throw damagedRecord('latest', key);

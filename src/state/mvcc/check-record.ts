@@ -11,7 +11,7 @@ export function checkStoreRecord(tree: string, key: Uint8Array, bytes: Uint8Arra
 			throw damagedRecord(tree, key);
 		}
 		const { main, sub } = readRevisionKey(key);
-		verifyRecord(main, sub, bytes, 0, bytes.length);
+		verifyRecord(main, sub, bytes);
 		return;
 	}
 	if (!isIntact(key, bytes)) {

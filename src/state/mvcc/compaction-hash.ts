@@ -178,7 +178,7 @@ function hashBase(view: ReadView, run: Run, page: BasePage): number | null {
 	let { records, bytes } = page;
 	skim(view, TREE.history, revisionKey(run.baseMain, run.baseSub), revisionKey(run.previous + 1, 0), (key, record) => {
 		const { main, sub } = readRevisionKey(key);
-		verifyRecord(main, sub, record, 0, record.length);
+		verifyRecord(main, sub, record);
 		assert(!isTombstoneAt(record, 0), () => `tombstone at ${main}.${sub} survived the compaction at ${run.baseFor}`);
 		run.base = hashRecord(run.base, main, sub, record);
 		run.baseMain = main;

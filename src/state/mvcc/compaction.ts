@@ -151,7 +151,7 @@ function nextPage(
 	const hi = revisionKey(end + 1, 0);
 	skim(view, TREE.history, lo, hi, (key, bytes) => {
 		const { main, sub } = readRevisionKey(key);
-		verifyRecord(main, sub, bytes, 0, bytes.length);
+		verifyRecord(main, sub, bytes);
 		const header = headerOf(bytes);
 		hash.addChange(main, sub, bytes);
 		const dead = header.tombstone && main < state.compactRevision;

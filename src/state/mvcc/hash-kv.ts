@@ -115,7 +115,7 @@ export class HashKv {
 		skim(view, TREE.history, this.#next, revisionKey(this.#hashRevision + 1, 0), (key, bytes) => {
 			const main = readMainAt(key, 0);
 			const sub = readSubAt(key, 0);
-			verifyRecord(main, sub, bytes, 0, bytes.length);
+			verifyRecord(main, sub, bytes);
 			this.#maybeHashBump(main);
 			if (main > this.#compactRevision || (!isTombstoneAt(bytes, 0) && this.#survives(view, main, sub, keyOf(bytes)))) {
 				this.#crc = hashRecord(this.#crc, main, sub, bytes);

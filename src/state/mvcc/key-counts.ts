@@ -308,6 +308,6 @@ function changeOf(main: number, sub: number, record: Uint8Array): Change | null 
 	if (!tombstone && !isNew) {
 		return null;
 	}
-	verifyRecord(main, sub, record, 0, record.length);
+	verifyRecord(main, sub, record);
 	return { revision: main, key: copyBytes(keyOf(record)), delta: tombstone ? -1 : 1 };
 }

@@ -270,7 +270,7 @@ export function peekBodyAt(view: ReadView, main: number, sub: number): KeyValueB
 export function bodySizeAt(view: ReadView, main: number, sub: number): number {
 	const record = mustPeekHistory(view, main, sub, MISSING_REASON);
 	if (isCompressedAt(record, 0)) {
-		verifyRecord(main, sub, record, 0, record.length);
+		verifyRecord(main, sub, record);
 	}
 	return keyValueSizeAt(record, 0, record.length);
 }

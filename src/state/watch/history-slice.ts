@@ -135,7 +135,7 @@ class EventCollector {
 	}
 
 	#collect(main: number, sub: number, record: Uint8Array): void {
-		verifyRecord(main, sub, record, 0, record.length);
+		verifyRecord(main, sub, record);
 		this.#hitCount = 0;
 		this.#index.match(locateKey(record, HEADER_BYTES), this.#hit);
 		if (this.#hitCount === 0) {

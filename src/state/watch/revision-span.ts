@@ -41,7 +41,7 @@ export function readSpan({ view, recent }: HistoryView, { revision, lo, hi }: Sp
 	let bytes = 0;
 	let next = hi;
 	const take = (sub: number, record: Uint8Array): boolean => {
-		verifyRecord(revision, sub, record, 0, record.length);
+		verifyRecord(revision, sub, record);
 		records++;
 		bytes += Math.max(record.length, visit({ main: revision, sub, record }));
 		const hasCapacity = records < limits.recordsMax && bytes < limits.bytesMax;

@@ -12,7 +12,7 @@ import type { ReadView } from '../../base/engine.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { listAlarms } from '../../state/alarms/table.ts';
 import { list } from '../../state/members/table.ts';
-import { isCompressedAt, isTombstoneAt, keyOf, keyValueSizeAt, peekBody, readRevisionKey, verifyRecord } from '../../state/mvcc/history.ts';
+import { isTombstoneAt, keyOf, keyValueSizeAt, peekBody, readRevisionKey, verifyRecord } from '../../state/mvcc/history.ts';
 import { LATEST } from '../../state/mvcc/latest-tree.ts';
 import { LEASES } from '../../state/mvcc/lease-tree.ts';
 import { readStoreState, type StoreState } from '../../state/mvcc/store-state.ts';
@@ -181,10 +181,8 @@ function putHistory({ view, state, eachHistory, isWanted }: Source, writer: Bbol
 			if (writer.isCounting) {
 				// The first pass only needs sizes, so it skips verification. The second pass detects corruption.
 				writer.put(revision, EMPTY_BYTES, 0, keyValueSizeAt(bytes, lo, hi));
-			} else if (isCompressedAt(bytes, lo)) {
-				writer.put(revision, peekBody(view, main, sub, bytes.subarray(lo, hi)));
 			} else {
-				writer.put(revision, bytes, verifyRecord(main, sub, bytes, lo, hi), hi);
+				writer.put(revision, peekBody(view, main, sub, bytes.subarray(lo, hi)));
 			}
 		}
 		shouldContinue = isStillWanted();
@@ -203,7 +201,7 @@ function survivesCompaction(
 	record: Uint8Array,
 	compactRevision: number,
 ): boolean {
-	verifyRecord(main, sub, record, 0, record.length);
+	verifyRecord(main, sub, record);
 	if (tombstone) {
 		return main === compactRevision;
 	}
