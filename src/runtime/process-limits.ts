@@ -78,12 +78,14 @@ export function readCgroup(read: ReadText): Cgroup {
 }
 
 function cpuQuotaOf(folders: readonly string[], read: ReadText): number {
-	const quotas = folders.map((folder) => {
-		const v1 = (): string => `${read(`${folder}/cpu.cfs_quota_us`)} ${read(`${folder}/cpu.cfs_period_us`)}`;
-		const [quota, period] = (read(`${folder}/cpu.max`) || v1()).split(/\s+/);
-		return Number(quota) / Number(period);
-	});
-	return lowest(quotas);
+	return lowest(folders.map((folder) => bandwidthOf(folder, read)).map(({ quota, period }) => quota / period));
+}
+
+/** Returns the CPU time that a cgroup may use in each period. Both are in microseconds. */
+function bandwidthOf(folder: string, read: ReadText): { readonly quota: number; readonly period: number } {
+	const v1 = (): string => `${read(`${folder}/cpu.cfs_quota_us`)} ${read(`${folder}/cpu.cfs_period_us`)}`;
+	const [quota, period] = (read(`${folder}/cpu.max`) || v1()).split(/\s+/);
+	return { quota: Number(quota), period: Number(period) };
 }
 
 function memoryLimitOf(folders: readonly string[], read: ReadText): number {
@@ -97,12 +99,44 @@ function memoryLimitOf(folders: readonly string[], read: ReadText): number {
 	return lowest(texts.map(Number));
 }
 
-/** Returns the total time for which a CPU quota has kept the process's cgroups from running. */
-export function throttledSeconds({ cpuFolders }: Cgroup = ownCgroup(), read: ReadText = readText): number {
-	return cpuFolders.reduce((total, folder) => {
-		const [, unit, count = 0] = /^throttled_(usec|time) (\d+)$/m.exec(read(`${folder}/cpu.stat`)) ?? [];
-		return total + Number(count) / (unit === 'usec' ? 1e6 : 1e9);
-	}, 0);
+/** Measures the time for which a CPU quota has kept the process from running. It grows by at most about a second per second. */
+export class ThrottleMeter {
+	readonly #folders: readonly string[];
+	readonly #read: ReadText;
+	#before: readonly { readonly seconds: number; readonly periods: number }[] = [];
+	#seconds = 0;
+
+	constructor({ cpuFolders }: Cgroup, read: ReadText) {
+		this.#folders = cpuFolders;
+		this.#read = read;
+	}
+
+	seconds(): number {
+		const levels = this.#folders.map((folder) => {
+			const stat = this.#read(`${folder}/cpu.stat`);
+			const [, unit, time = 0] = /^throttled_(usec|time) (\d+)$/m.exec(stat) ?? [];
+			const periods = Number(/^nr_throttled (\d+)$/m.exec(stat)?.[1]);
+			return { seconds: Number(time) / (unit === 'usec' ? 1e6 : 1e9), periods, periodSeconds: bandwidthOf(folder, this.#read).period / 1e6 };
+		});
+		const increases = levels.map(({ seconds, periods, periodSeconds }, i) => {
+			const before = this.#before[i] ?? { seconds: 0, periods: 0 };
+			// The kernel sums the time over all CPUs, but the process cannot be stopped for longer than the periods in which it was throttled.
+			const bound = (periods - before.periods) * periodSeconds;
+			return Math.min(seconds - before.seconds, Number.isNaN(bound) ? Number.POSITIVE_INFINITY : bound);
+		});
+		this.#before = levels;
+		// A cgroup and its parent, such as a container and its pod, stop the process at the same time.
+		this.#seconds += Math.max(0, ...increases);
+		return this.#seconds;
+	}
+}
+
+let throttleMeter: ThrottleMeter | null = null;
+
+/** Each thread has its own count. */
+export function throttledSeconds(): number {
+	throttleMeter ??= new ThrottleMeter(ownCgroup(), readText);
+	return throttleMeter.seconds();
 }
 
 /** Returns the most threads that can still be started, or null without a limit. `ulimit -u` also counts the user's other processes, which are unknown. */

@@ -1,6 +1,6 @@
 /** Measures the load of this member's threads for its status report, and diagnoses a bottleneck that has lasted for a whole window. */
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
-import type { LoadState } from '../../protocol/interfaces/dashboard-state.ts';
+import type { LoadState, ThreadState } from '../../protocol/interfaces/dashboard-state.ts';
 import type { Traffic } from '../../protocol/thread-messages.ts';
 import { findBottleneck, type ThreadSettings } from './bottleneck.ts';
 import { SampleWindow, WINDOW_MILLISECONDS } from './sample-window.ts';
@@ -12,6 +12,8 @@ interface CpuSupply {
 	readonly usedSeconds: number;
 	readonly throttledSeconds: number;
 	readonly idleSeconds: number | null;
+	readonly runningSeconds: number;
+	readonly stolenSeconds: number;
 	readonly hasThreadLimit: boolean;
 }
 
@@ -51,7 +53,10 @@ export class OwnLoad {
 			this.#wasSaturated = false;
 			return { load: null, isSlowThread: supply.hasThreadLimit, isAtCpuLimit: false };
 		}
-		const { seconds, threads } = measured;
+		const { seconds } = measured;
+		const running = supply.runningSeconds - before.value.runningSeconds;
+		const stealRatio = running > 0 ? Math.max(0, supply.stolenSeconds - before.value.stolenSeconds) / running : 0;
+		const threads = measured.threads.map((thread) => withStealTime(thread, stealRatio));
 		const idle = supply.idleSeconds === null ? Number.POSITIVE_INFINITY : (supply.idleSeconds - (before.value.idleSeconds ?? 0)) / seconds;
 		const usedCores = (supply.usedSeconds - before.value.usedSeconds) / seconds;
 		const freeCores = Math.max(0, Math.min(idle, supply.cores - usedCores));
@@ -67,4 +72,16 @@ export class OwnLoad {
 		const load = { seconds, threads, bottleneck, isUndecided: !isWholeWindow && (found !== null || isLimited) };
 		return { load, isSlowThread: supply.hasThreadLimit, isAtCpuLimit: isWholeWindow && isLimited };
 	}
+}
+
+/**
+ * The kernel counts the time that a hypervisor takes from a running thread neither as CPU time nor as a wait for a CPU, so the thread would seem to
+ * be blocked on the disk. Steal time is known only for whole CPUs: `ratio` is the time stolen for each second that they ran.
+ */
+function withStealTime(thread: ThreadState, ratio: number): ThreadState {
+	const { busy, working, waitingForCpu } = thread;
+	if (working === null || waitingForCpu === null) {
+		return thread;
+	}
+	return { ...thread, waitingForCpu: waitingForCpu + Math.min(working * ratio, Math.max(0, busy - working - waitingForCpu)) };
 }

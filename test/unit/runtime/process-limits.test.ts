@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readCgroup, throttledSeconds } from '../../../src/runtime/process-limits.ts';
+import { readCgroup, ThrottleMeter } from '../../../src/runtime/process-limits.ts';
 
 const NONE = Number.POSITIVE_INFINITY;
 const V2 = '30 23 0:26 / /cg rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate\n';
@@ -15,7 +15,7 @@ for (const [what, groups, mounts, files, expected] of [
 		'a v2 container',
 		'0::/\n',
 		V2,
-		{ '/cg/memory.max': '512\n', '/cg/cpu.max': '50000 100000\n', '/cg/cpu.stat': 'nr_throttled 9\nthrottled_usec 2000000\n' },
+		{ '/cg/memory.max': '512\n', '/cg/cpu.max': '50000 100000\n', '/cg/cpu.stat': 'nr_throttled 40\nthrottled_usec 2000000\n' },
 		[512, 0.5, 2],
 	],
 	[
@@ -68,6 +68,35 @@ for (const [what, groups, mounts, files, expected] of [
 	test(`process limits: ${what}`, () => {
 		const read = (path) => ({ '/proc/self/cgroup': groups, '/proc/self/mountinfo': mounts, ...files })[path] ?? '';
 		const cgroup = readCgroup(read);
-		assert.deepEqual([cgroup.memoryBytes, cgroup.cores, throttledSeconds(cgroup, read)], expected);
+		assert.deepEqual([cgroup.memoryBytes, cgroup.cores, new ThrottleMeter(cgroup, read).seconds()], expected);
 	});
 }
+
+/** Returns the throttled seconds between two readings. Each has the throttled periods of 100 ms and the throttled seconds of a pod and its container. */
+function throttledBetween(...readings: readonly Record<'pod' | 'container', readonly [periods: number, seconds: number]>[]): number {
+	const files = new Map([
+		['/proc/self/cgroup', '0::/pod/container\n'],
+		['/proc/self/mountinfo', V2],
+	]);
+	const read = (path: string): string => files.get(path) ?? (path.endsWith('/cpu.max') ? '50000 100000\n' : '');
+	const meter = new ThrottleMeter(readCgroup(read), read);
+	const [before, after] = readings.map(({ pod, container }) => {
+		for (const [folder, [periods, seconds]] of Object.entries({ pod, 'pod/container': container })) {
+			files.set(`/cg/${folder}/cpu.stat`, `nr_throttled ${periods}\nthrottled_usec ${seconds * 1e6}\n`);
+		}
+		return meter.seconds();
+	});
+	return after - before;
+}
+
+test('process limits: throttling: the same limit on a pod and its container counts once', () => {
+	assert.equal(throttledBetween({ pod: [0, 0], container: [0, 0] }, { pod: [10, 0.5], container: [10, 0.75] }), 0.75);
+});
+
+test('process limits: throttling: eight throttled CPUs count for no more than the throttled periods', () => {
+	assert.equal(throttledBetween({ pod: [0, 0], container: [0, 0] }, { pod: [0, 0], container: [10, 7] }), 1);
+});
+
+test("process limits: throttling: a pod's higher total does not hide the throttling of its container", () => {
+	assert.equal(throttledBetween({ pod: [9_000, 500], container: [0, 0] }, { pod: [9_000, 500], container: [10, 0.5] }), 0.5);
+});

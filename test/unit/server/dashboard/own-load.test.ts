@@ -13,6 +13,8 @@ function member({ cores = 4, idleCores = 3, traffic = NO_TRAFFIC } = {}) {
 		usedSeconds: totals.busy,
 		throttledSeconds: 0,
 		idleSeconds: idleCores * totals.seconds,
+		runningSeconds: 0,
+		stolenSeconds: 0,
 		hasThreadLimit: false,
 	}));
 	return (busy: number, seconds = 1) => {
@@ -88,6 +90,8 @@ function inContainer({ usedCores, throttled }: { readonly usedCores: number; rea
 		usedSeconds: usedCores * seconds,
 		throttledSeconds: throttled * seconds,
 		idleSeconds: null,
+		runningSeconds: 0,
+		stolenSeconds: 0,
 		hasThreadLimit: false,
 	});
 	const own = new OwnLoad(SETTINGS, supply);
@@ -105,4 +109,31 @@ test('own load: neither throttled bursts nor a high load without throttling use 
 		last.map((report) => report?.isAtCpuLimit),
 		[false, false],
 	);
+});
+
+/** Returns the diagnosis of a thread that is always busy, but runs only 35 % of the time. `stolen` is the steal time of its CPU. */
+function diagnosisWith(stolen: number) {
+	let seconds = 0;
+	const own = new OwnLoad(SETTINGS, () => {
+		const [runningSeconds, stolenSeconds] = [0.35 * seconds, stolen * seconds];
+		return { cores: 1, usedSeconds: runningSeconds, throttledSeconds: 0, idleSeconds: 0, runningSeconds, stolenSeconds, hasThreadLimit: false };
+	});
+	const page = () => [
+		`quorate_thread_busy_seconds_total{thread="api/0"} ${seconds}`,
+		`quorate_thread_idle_seconds_total{thread="api/0"} 1`,
+		`quorate_thread_cpu_seconds_total{thread="api/0"} ${0.35 * seconds}`,
+		`quorate_thread_cpu_wait_seconds_total{thread="api/0"} ${0.02 * seconds}`,
+		`quorate_actor_busy_seconds_total{actor="api/0",role="api",thread="api/0"} ${seconds}`,
+	];
+	const reports = Array.from({ length: 6 }, () => {
+		seconds += 1;
+		return own.sample(page().join('\n'), NO_TRAFFIC, 1_000 * seconds);
+	});
+	const { cause, remedy } = reports.at(-1)?.load?.bottleneck ?? {};
+	return `${cause} ${remedy}`;
+}
+
+test("own load: a hypervisor's steal time is a wait for a CPU, and is not blamed on the disk", () => {
+	assert.match(diagnosisWith(0.63), /35 % on a CPU, 65 % waiting for one\..* add CPUs/);
+	assert.match(diagnosisWith(0), /63 % blocked .* faster disk/);
 });
