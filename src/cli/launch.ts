@@ -1,12 +1,12 @@
 /**
- * Starts the daemon and the commands that share its entry point. If this Node is supported, this file imports main.ts. Otherwise it runs main.ts in a
- * child process, using the Node binary installed with quorate. This file must import only code that old Node versions can run.
+ * Starts the daemon and the commands that share its entry point. If this Node is supported, this file imports main.ts. Otherwise it runs main.ts on
+ * the Node binary installed with quorate. This file must import only code that old Node versions can run.
  */
 
+import { reasonOf } from '../base/reason.ts';
 import { endProcess, writeLine } from '../daemon/fatal-exit.ts';
 import { findNode, isNodeSupported, TESTED_MAJORS } from '../runtime/process/pinned-node.ts';
 import { MAIN_SCRIPT } from './child.ts';
-import { hidePasswords } from './process-title.ts';
 import { reexec } from './reexec.ts';
 
 if (isNodeSupported(process.versions.node)) {
@@ -19,6 +19,7 @@ if (isNodeSupported(process.versions.node)) {
 	if (!node.ok) {
 		endProcess('bad_config', node.problem);
 	}
-	hidePasswords();
-	reexec({ node: node.path, script: MAIN_SCRIPT, argv: process.argv.slice(2) });
+	reexec({ node: node.path, script: MAIN_SCRIPT, argv: process.argv.slice(2) }).catch((error: unknown) =>
+		endProcess('bad_config', `cannot start ${node.path}: ${reasonOf(error)}`),
+	);
 }

@@ -1,55 +1,36 @@
 /**
- * Runs the daemon as a child process. This process forwards signals to the child, and exits with the child's exit code or signal. It also relays the
- * child's systemd notifications, because systemd accepts them only from the unit's main process.
+ * Replaces this process with another Node binary. The process keeps its ID, so signals, systemd and container runtimes reach the member itself. A
+ * parent process could not forward SIGSTOP. Node 20 lacks `process.execve`, so this file calls the C library. It must also run on old Node versions.
  */
-import { createInterface } from 'node:readline';
-import { Readable } from 'node:stream';
-import { setTimeout as pause } from 'node:timers/promises';
-import { endProcess, writeLine } from '../daemon/fatal-exit.ts';
-import { openNotifySocket } from '../daemon/systemd/notify-socket.ts';
-import { exitWith } from '../runtime/process/exit.ts';
-import { isOnTerminal } from '../runtime/process/ignored-signals.ts';
-import { LAUNCHER_FD } from '../runtime/process/launcher-pipe.ts';
-import { startChild } from './child.ts';
+import { getSystemErrorName } from 'node:util';
+import { loadLibc } from '../storage/fs/libc.ts';
 
-const FORWARDED = ['SIGINT', 'SIGTERM', 'SIGUSR2'] as const;
-/** The time allowed for relaying the child's last notifications after it has exited. */
-const DRAIN_MILLISECONDS = 1_000;
+const STANDARD_DESCRIPTORS = [0, 1, 2];
 
-export function reexec(options: { readonly node: string; readonly script: string; readonly argv: readonly string[] }): void {
-	const child = startChild({ ...options, output: 'inherit' });
-	const forward = (signal: NodeJS.Signals): void => {
-		child.kill(signal);
-	};
-	for (const signal of FORWARDED) {
-		process.on(signal, forward);
-	}
-	if (isOnTerminal()) {
-		process.on('SIGHUP', forward);
-	}
-	const notifyPath = process.env['NOTIFY_SOCKET'] ?? '';
-	const notifications = child.stdio[LAUNCHER_FD];
-	const relayed = notifyPath !== '' && notifications instanceof Readable ? relay(notifications, notifyPath) : Promise.resolve();
-	child.on('error', (error) => endProcess('bad_config', `cannot start ${options.node}: ${error.message}`));
-	const end = (code: number | null, signal: NodeJS.Signals | null): void => {
-		if (signal === null) {
-			exitWith(code ?? 0);
+/** Passes on this process's environment and Node options, such as the tsx loader. Rejects if the binary cannot be started, and otherwise never returns. */
+export async function reexec({
+	node,
+	script,
+	argv,
+}: {
+	readonly node: string;
+	readonly script: string;
+	readonly argv: readonly string[];
+}): Promise<never> {
+	const libc = await loadLibc();
+	const dup = libc.declare<(descriptor: number) => number>('int dup(int)');
+	const dup2 = libc.declare<(from: number, to: number) => number>('int dup2(int, int)');
+	const close = libc.declare<(descriptor: number) => number>('int close(int)');
+	const execv = libc.declare<(path: string, args: readonly (string | null)[]) => number>('int execv(const char *, const char **)');
+	const failure = (call: string): Error => new Error(`${call} failed with ${getSystemErrorName(-libc.errno())}`);
+	// Node marks these descriptors as close-on-exec. A duplicate does not have that mark.
+	for (const descriptor of STANDARD_DESCRIPTORS) {
+		const copy = dup(descriptor);
+		if (copy < 0 || dup2(copy, descriptor) < 0) {
+			throw failure('dup');
 		}
-		process.removeAllListeners(signal);
-		process.kill(process.pid, signal);
-	};
-	child.on('exit', (code, signal) => {
-		const exitLikeChild = (): void => end(code, signal);
-		void Promise.race([relayed, pause(DRAIN_MILLISECONDS)]).then(exitLikeChild, exitLikeChild);
-	});
-}
-
-async function relay(notifications: Readable, notifyPath: string): Promise<void> {
-	const send = await openNotifySocket(notifyPath);
-	for await (const state of createInterface({ input: notifications })) {
-		const problem = await send(state);
-		if (problem !== null) {
-			writeLine(`quorate: failed to send ${state} to systemd: ${problem}`);
-		}
+		close(copy);
 	}
+	execv(node, [node, ...process.execArgv, script, ...argv, null]);
+	throw failure('execv');
 }

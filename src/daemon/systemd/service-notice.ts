@@ -1,6 +1,6 @@
 /**
  * Reports the member's state to systemd (sd_notify), for units of Type=notify like etcd's: ready, stopping, and timeout extensions while the data is
- * being checked. If a launcher (a parent process) spawned the member, the launcher sends the notifications, because it is the unit's main process.
+ * being checked. If a launcher (a parent process) spawned the member, the notifications go to the launcher.
  */
 
 import type { Logger } from '../../protocol/interfaces/logger.ts';

@@ -1,7 +1,7 @@
 /**
- * The pipe between the daemon and its launcher, the parent process that spawned it (reexec.ts or cluster.ts). The daemon exits when the pipe closes.
+ * The pipe between the daemon and its launcher, the parent process that spawned it (cli/child.ts, or quorate/testing). The daemon exits when the pipe closes.
  * The kernel closes it whenever the launcher exits, so even a kill -9 leaves no orphan. The pipe carries only the daemon's systemd notifications, one
- * per line, which the launcher forwards.
+ * per line.
  */
 import { Socket } from 'node:net';
 import { assert } from '../../base/assert.ts';

@@ -12,7 +12,7 @@ import { run } from '../../support/processes/run.ts';
 
 /** If a debugger does open, it must not take a fixed port. */
 process.env['NODE_OPTIONS'] = '--inspect-port=0';
-/** Makes the launcher, but not its child, report a Node version on which it starts the member in a child process. */
+/** Makes the launcher, but not the member, report a Node version on which it switches to the pinned binary. */
 const OLD_NODE = `data:text/javascript,if (process.argv[1].includes('launcher.')) Object.defineProperty(process.versions, 'node', { value: '20.0.0' })`;
 /** Runs a command on a terminal, closes the terminal at the first output, and prints how the command ended. */
 const CLOSE_TERMINAL = `

@@ -37,38 +37,42 @@ test('cluster: systemd: the main process sends READY and STOPPING, on the first 
 	]);
 });
 
-test('cluster: systemd: a launcher process sends the notifications for the member, also on an abstract socket', WITHIN, async (t) => {
-	const directory = makeTempDirectory('launched');
-	const socket = `@quorate-test-${process.pid}`;
-	const systemd = await receiveNotices(socket);
-	t.after(systemd.close);
-	const file = join(directory, 'quorate.yml');
-	writeFileSync(
-		file,
-		`data-dir: ${join(directory, 'data')}\nlisten-client-urls: ${FREE_PORT}\nadvertise-client-urls: http://127.0.0.1:1\nlisten-peer-urls: ${FREE_PORT}\n`,
-	);
-	const member = new ServerProcess({
-		name: 'launched',
-		command: process.execPath,
-		args: [
-			fileURLToPath(new URL('../../support/members/launch-member.ts', import.meta.url)),
-			quorateCommand([]).args.at(-1) ?? '',
-			'--config-file',
+test(
+	'cluster: systemd: after a switch to the pinned Node, the main process still sends the notifications, also on an abstract socket',
+	WITHIN,
+	async (t) => {
+		const directory = makeTempDirectory('launched');
+		const socket = `@quorate-test-${process.pid}`;
+		const systemd = await receiveNotices(socket);
+		t.after(systemd.close);
+		const file = join(directory, 'quorate.yml');
+		writeFileSync(
 			file,
-		],
-		env: { NOTIFY_SOCKET: socket },
-		isReady: (line) => line.includes('ready to serve client requests'),
-	});
-	await member.start();
-	const { pid } = member;
-	await systemd.received(1);
-	await member.stop();
-	await systemd.received(2);
-	assert.deepEqual(systemd.notices, [
-		{ pid, state: 'READY=1' },
-		{ pid, state: 'STOPPING=1' },
-	]);
-});
+			`data-dir: ${join(directory, 'data')}\nlisten-client-urls: ${FREE_PORT}\nadvertise-client-urls: http://127.0.0.1:1\nlisten-peer-urls: ${FREE_PORT}\n`,
+		);
+		const member = new ServerProcess({
+			name: 'launched',
+			command: process.execPath,
+			args: [
+				fileURLToPath(new URL('../../support/members/launch-member.ts', import.meta.url)),
+				quorateCommand([]).args.at(-1) ?? '',
+				'--config-file',
+				file,
+			],
+			env: { NOTIFY_SOCKET: socket },
+			isReady: (line) => line.includes('ready to serve client requests'),
+		});
+		await member.start();
+		const { pid } = member;
+		await systemd.received(1);
+		await member.stop();
+		await systemd.received(2);
+		assert.deepEqual(systemd.notices, [
+			{ pid, state: 'READY=1' },
+			{ pid, state: 'STOPPING=1' },
+		]);
+	},
+);
 
 test("cluster: systemd: a member that is not the unit's main process logs the setting that the unit needs", WITHIN, async (t) => {
 	const socket = join(makeTempDirectory('notify'), 'notify');

@@ -1,7 +1,7 @@
 /**
- * Acts like the launcher on a Node that is too old: starts the server as a child process and stands in for it. Usage: launch-member.ts MAIN FLAGS.
+ * Acts like the launcher on a Node that is too old: replaces itself with the server. Usage: launch-member.ts MAIN FLAGS.
  */
 import { reexec } from '../../../src/cli/reexec.ts';
 
 const [script = '', ...argv] = process.argv.slice(2);
-reexec({ node: process.execPath, script, argv });
+await reexec({ node: process.execPath, script, argv });

@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { reexec } from '../../../src/cli/reexec.ts';
 import { findPinnedNode, isNodeSupported, TESTED_MAJORS, tryNode } from '../../../src/runtime/process/pinned-node.ts';
 import { PROVE_ROWS } from '../../runner/prove-rows.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
@@ -19,8 +20,8 @@ interface Launched {
 	readonly errors: () => string;
 }
 
-async function launch(t: TestContext, argv: readonly string[]): Promise<Launched> {
-	const script = fileURLToPath(new URL('./fixtures/launching.ts', import.meta.url));
+async function launch(t: TestContext, argv: readonly string[], fixture = 'launching'): Promise<Launched> {
+	const script = fileURLToPath(new URL(`./fixtures/${fixture}.ts`, import.meta.url));
 	const launcher = spawn(process.execPath, [script, ...argv], { stdio: ['ignore', 'pipe', 'pipe'] });
 	let errors = '';
 	launcher.stderr.setEncoding('utf8').on('data', (chunk: string) => {
@@ -39,25 +40,28 @@ test('cli: launcher: arguments reach the child and its exit code comes back', { 
 });
 
 test("cli: launcher: the pipe's variable is removed before options are read", { timeout: 30_000 }, async (t) => {
-	const { child, closed } = await launch(t, ['exit', '0']);
+	const { child, closed } = await launch(t, ['exit', '0'], 'spawning');
 	assert.equal(child.variable, null);
 	await closed;
 });
 
-test('cli: launcher: a signal is forwarded, and the resulting exit code comes back', { timeout: 30_000 }, async (t) => {
+test('cli: launcher: on an old Node, the member keeps the process ID, so that SIGSTOP reaches it', { timeout: 30_000 }, async (t) => {
+	const { launcher, child } = await launch(t, []);
+	assert.equal(child.pid, launcher.pid);
+});
+
+test('cli: launcher: a Node binary that cannot be started is reported', async () => {
+	await assert.rejects(reexec({ node: join(makeTempDirectory('pinned'), 'node'), script: '', argv: [] }), /^Error: execv failed with ENOENT$/);
+});
+
+test('cli: launcher: a signal reaches the member, and the resulting exit code comes back', { timeout: 30_000 }, async (t) => {
 	const { launcher, closed } = await launch(t, []);
 	launcher.kill('SIGTERM');
 	assert.deepEqual(await closed, [7, null]);
 });
 
-test('cli: launcher: if a signal kills the child, the launcher dies by the same signal', { timeout: 30_000 }, async (t) => {
-	const { child, closed } = await launch(t, []);
-	process.kill(child.pid, 'SIGKILL');
-	assert.deepEqual(await closed, [null, 'SIGKILL']);
-});
-
 test('cli: launcher: the child exits when the launcher is killed with SIGKILL', { timeout: 30_000 }, async (t) => {
-	const { launcher, closed, errors } = await launch(t, []);
+	const { launcher, closed, errors } = await launch(t, [], 'spawning');
 	launcher.kill('SIGKILL');
 	await closed;
 	assert.match(errors(), /^quorate: the launcher is gone$/m);
