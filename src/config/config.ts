@@ -77,8 +77,12 @@ export interface Config extends Fields {
 	readonly logLevel: 'debug' | 'info' | 'warn' | 'error' | 'fatal';
 }
 
+/** Returns the name that an option's field has, if it has one. */
+export function fieldOf(option: string): string {
+	return option.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+}
+
 export function fieldsOf(values: Values): Fields {
-	const fieldOf = (name: string): string => name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
 	const names = [...GROUPS_WITH_FIELDS.flatMap(Object.keys), ...WITH_FIELD] as readonly NameWithField[];
 	return Object.fromEntries(names.map((name) => [fieldOf(name), values[name]])) as unknown as Fields;
 }
