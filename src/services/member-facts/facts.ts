@@ -17,6 +17,8 @@ export interface MemberFacts {
 	readonly now: number;
 	/** Options that should be the same on all members, by name (compared-options.ts). */
 	readonly options: Readonly<Record<string, string>>;
+	/** The settings that can affect the latency, by name (settings.ts). Absent in 0.9.0. */
+	readonly settings?: Readonly<Record<string, string>>;
 	/** False if the member runs with --unsafe-no-fsync. */
 	readonly flushes: boolean;
 	readonly machine: MachineFacts;
