@@ -9,6 +9,7 @@ import { comparedOptions } from './compared-options.ts';
 import { FACTS_FORMAT, type MemberFacts } from './facts.ts';
 import { diskFacts, machineFacts } from './machine.ts';
 import { securityFacts } from './security.ts';
+import { latencySettings } from './settings.ts';
 
 /** `memberId` is in hex, and `usedBytes` is the size of the store. */
 export async function collectFacts(config: Config, memberId: string, usedBytes: number): Promise<Omit<MemberFacts, 'cpuWaitMs'>> {
@@ -20,6 +21,7 @@ export async function collectFacts(config: Config, memberId: string, usedBytes: 
 		name,
 		now: Date.now(),
 		options: comparedOptions(config),
+		settings: latencySettings(config),
 		flushes: !unsafeNoFsync,
 		machine: {
 			...machineFacts(diskFacts(dataDir, quotaBackendBytes < 0 ? -1 : Math.max(0, quotaBackendBytes - usedBytes))),
