@@ -3,6 +3,7 @@
  * etcd, it compares the ratios to etcd, which depend less on the day and on the load of the machine.
  */
 import { readFileSync } from 'node:fs';
+import { ratioInterval } from '../../src/admin/ctl/bench/rank-test.ts';
 import { keysOf } from './options.ts';
 import { grouped, ratiosOf, type Samples, type Series, showSpread, spread, valuesOf } from './results.ts';
 import { aligned, FIGURES } from './sample.ts';
@@ -22,6 +23,8 @@ interface Difference extends Series, Values {
 
 /** Fewer runs are inconclusive. See "Reading the results" in bench/README.md. */
 const RUNS_MIN = 5;
+/** With five runs on each side, this requires that the two ranges of values do not overlap. */
+const FALSE_DIFFERENCE_RISK = 0.01;
 const REFERENCE = 'etcd';
 
 export function compareFiles(args: readonly string[]): void {
@@ -63,14 +66,14 @@ export function compare(first: Samples, second: Samples): readonly Difference[] 
 	});
 }
 
-/** A difference counts only if the two ranges of values do not overlap, so that all ratios between them lie on the same side of 1. */
+/** A difference counts only if the whole confidence interval of the ratio lies on one side of 1. */
 export function verdictOf({ before, after, isMoreBetter }: Values): Verdict {
 	const [first, second] = [before, after].map((values) => values.filter((value) => !Number.isNaN(value)));
 	if (first === undefined || second === undefined || first.length < RUNS_MIN || second.length < RUNS_MIN) {
 		return 'too few runs';
 	}
-	const isHigher = Math.min(...second) > Math.max(...first);
-	const isLower = Math.max(...second) < Math.min(...first);
+	const { low = 1, high = 1 } = ratioInterval({ before: first, after: second }, FALSE_DIFFERENCE_RISK) ?? {};
+	const [isHigher, isLower] = [low > 1, high < 1];
 	if (!isHigher && !isLower) {
 		return 'noise';
 	}

@@ -1,8 +1,11 @@
 /** `quorate bench` on a healthy cluster. The faults, the other topologies and etcd are in test/proofs/bench. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import { makeTempDirectory } from '../../support/cleanup.ts';
 import { resultOf, runBench, startBench } from '../../support/clients/quorate-bench.ts';
+import { delay, eventually } from '../../support/eventually.ts';
 import { useCluster } from '../../support/members/cluster.ts';
 
 const cluster = useCluster(3, { flags: { 'election-timeout': '1000' } });
@@ -21,9 +24,54 @@ test('bench: from a follower, it measures every request at every member, and lea
 	);
 	assert.equal(typeof breakdown?.disk, 'number');
 	assert.match(outcome.stdout, /^watch event +m\d \(leader\)( +[\d.]+){3} +0 +0$/m);
-	assert.match(outcome.stdout, /--tuning auto/);
+	assert.equal(members[0]?.settings?.['election-timeout'], '1s');
 	assert.equal(readFileSync(`${outcome.output}.html`, 'utf8').match(/<svg/g)?.length, 6);
 	assert.deepEqual(await everything(), before);
+});
+
+test('bench: it opens the chosen connections and watchers, sends only the chosen requests, and removes the keys of its lists', async () => {
+	const [member] = cluster().members;
+	const metric = async (name: string) =>
+		Number(new RegExp(`^${name} (\\d+)`, 'm').exec(await (await fetch(`${member.clientUrl}/metrics`)).text())?.[1]);
+	const before = await everything();
+	const descriptors = await metric('process_open_fds');
+	const bench = startBench(member.clientUrl, [
+		'--requests=list,put',
+		'--list-keys=60',
+		'--connections=40',
+		'--watchers=9',
+		'--duration=5m',
+		'--rate=5',
+	]);
+	await bench.measuring();
+	await eventually(async () => (await metric('etcd_debugging_mvcc_watcher_total')) === 9, { what: 'nine watchers' });
+	// Some of the earlier descriptors may have been closed since.
+	assert.ok((await metric('process_open_fds')) >= descriptors + 30);
+	const { revision } = await member.client.status();
+	await eventually(async () => Number((await member.client.status()).revision) > Number(revision) + 9, { what: 'some rounds of requests' });
+	assert.equal((await everything()).length, before.length + 3 + 60);
+	bench.signal('SIGINT');
+	const rows = resultOf(await bench.ended, 5).steps[0]?.rows ?? [];
+	assert.deepEqual([...new Set(rows.map(({ request, firstError }) => `${request} ${firstError}`))], ['put null', 'list null', 'watch null']);
+	assert.deepEqual(await everything(), before);
+});
+
+test('bench: a run whose generator is suspended has no verdict, and exits with 3', async () => {
+	const bench = startBench(cluster().members[0].clientUrl, ['--duration=2s', '--rate=5']);
+	await bench.measuring();
+	bench.signal('SIGSTOP');
+	await delay(1_000);
+	bench.signal('SIGCONT');
+	const { code, stdout } = await bench.ended;
+	assert.match(stdout, /^No verdict: the load generator fell behind in this run\.$/m);
+	assert.equal(code, 3);
+});
+
+test('bench: --compare opens a result of 0.9.0 that was saved with a BOM', async () => {
+	const earlier = join(makeTempDirectory('bench'), 'earlier.json');
+	writeFileSync(earlier, `\uFEFF${readFileSync(new URL('./bench-0.9.0.json', import.meta.url), 'utf8')}`);
+	const { comparison } = resultOf(await runBench(cluster().members[0].clientUrl, ['--duration=1s', '--rate=5', `--compare=${earlier}`]));
+	assert.deepEqual([comparison?.verdict, comparison?.differences.length], ['none', 10]);
 });
 
 test('bench: Ctrl-C removes the keys, and exits with 5', async () => {

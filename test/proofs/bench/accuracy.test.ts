@@ -54,7 +54,7 @@ async function disagreements(cluster: Cluster, roundTrip: number): Promise<reado
 		return loads.flatMap(({ member, mode }, i) =>
 			Object.entries(GO_FIGURES[mode](results[i])).flatMap(([request, go]) => {
 				const own = rowAt(result, member.name, request as RequestName).p50 ?? Number.NaN;
-				const line = `${request} at ${member === leader ? 'the leader' : 'a follower'}: ${own.toFixed(2)} ms, Go ${go.toFixed(2)} ms`;
+				const line = `${request} at ${member === leader ? 'the leader' : 'a follower'}: ${own.toFixed(2)} ms, Go ${go.toFixed(2)} ms, Go late ${results[i].late.p50}`;
 				console.log(`figure: ${roundTrip} ms RTT, ${line}`);
 				return Math.abs(own - go) <= Math.max(0.1 * go, 0.3) ? [] : [line];
 			}),

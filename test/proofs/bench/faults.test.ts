@@ -23,6 +23,12 @@ async function keysAt({ client }: Member) {
 	return (await eventually(() => client.range('/', { rangeEnd: '0' }), { what: 'the keys' })).kvs;
 }
 
+async function fill({ client }: Member, bytes: number): Promise<void> {
+	for (let i = 0; (await client.sizes()).dbSizeInUse < bytes; i++) {
+		await client.put(`filler${i}`, crypto.getRandomValues(Buffer.alloc(65_536)).toString('base64').repeat(4));
+	}
+}
+
 /** After `work`, the cluster must have exactly the keys that it had before. */
 function harmless(title: string, { size = 3, flags = {} }: { size?: number; flags?: Flags }, work: (cluster: Cluster) => Promise<void>): void {
 	test(`bench: ${title}`, () =>
@@ -56,7 +62,7 @@ harmless('a generator that is suspended reports that it fell behind', { size: 1 
 	bench.signal('SIGSTOP');
 	await new Promise((resolve) => setTimeout(resolve, 1_000));
 	bench.signal('SIGCONT');
-	const result = resultOf(await bench.ended);
+	const result = resultOf(await bench.ended, 3);
 	assert.match(result.notes.join('\n'), /this machine fell behind/);
 	assert.ok((rowAt(result, member.name, 'put').max ?? 0) >= 600, 'the latency must count from the scheduled start');
 });
@@ -109,14 +115,35 @@ harmless('the loss of the lease ends the run', { size: 1 }, async ({ members: [{
 });
 
 harmless('a nearly full quota gets no write', { size: 1, flags: { 'quota-backend-bytes': `${32 * MIB}` } }, async ({ members: [member] }) => {
-	const size = async () => JSON.parse(await mustEtcdctl([member.clientUrl], ['endpoint', 'status', '-w', 'json']))[0].Status.dbSize;
-	for (let i = 0; (await size()) < 29 * MIB; i++) {
-		await member.client.put(`filler${i}`, crypto.getRandomValues(Buffer.alloc(65_536)).toString('base64').repeat(4));
-	}
+	await fill(member, 29 * MIB);
 	const { revision } = await member.client.status();
 	const { code, stderr } = await runBench(member.clientUrl, SHORT);
 	assert.match(stderr, /^Error: nothing was written, because .* more than 90 % full/m);
 	assert.deepEqual([code, (await member.client.status()).revision, await member.client.errors()], [1, revision, []]);
+});
+
+harmless(
+	'a store that was nearly full is measured once its quota has free space',
+	{ size: 1, flags: { 'quota-backend-bytes': `${16 * MIB}` } },
+	async ({ members: [member] }) => {
+		const etcdctl = (...args: readonly string[]) => mustEtcdctl([member.clientUrl], args);
+		await fill(member, 14.5 * MIB);
+		await etcdctl('del', '--prefix', 'filler');
+		await etcdctl('compact', '--physical', `${(await member.client.status()).revision}`);
+		if (process.env['QUORATE_TEST_SERVER'] === 'etcd') {
+			await etcdctl('defrag');
+		}
+		await eventually(async () => (await member.client.sizes()).dbSizeInUse < MIB, { what: 'the freed pages' });
+		assert.equal(resultOf(await runBench(member.clientUrl, SHORT)).steps.length, 1);
+	},
+);
+
+harmless('without measured renewals, the keys outlive the TTL of their lease', { size: 1 }, async ({ members: [member] }) => {
+	const { steps } = resultOf(await runBench(member.clientUrl, [...LIGHT, '--requests=list', '--list-keys=3', '--duration=35s']));
+	assert.deepEqual(
+		steps[0]?.rows.map(({ request, firstError }) => [request, firstError]),
+		[['list', null]],
+	);
 });
 
 harmless(
@@ -170,6 +197,23 @@ harmless('through a gRPC proxy, a result names the URL that was measured', { siz
 		const proxy = await start({ endpoints: [member.clientUrl.replace('http://', '')] });
 		const { members, notes } = resultOf(await runBench(proxy.clientUrl, SHORT).finally(() => proxy.kill()));
 		assert.equal(members[0]?.url, notes.join().includes('is a proxy') ? proxy.clientUrl : member.clientUrl);
+	}
+});
+
+harmless("a proxy is not labeled as the leader, and only etcd's gets no renewals", { size: 1 }, async ({ members: [member] }) => {
+	for (const start of [startProxy, startEtcdProxy]) {
+		const proxy = await start({
+			endpoints: [member.clientUrl.replace('http://', '')],
+			flags: { 'advertise-client-url': `127.0.0.1:${await freePort()}` },
+		});
+		const { members, steps, notes } = resultOf(await runBench(proxy.clientUrl, SHORT).finally(() => proxy.kill()));
+		const isEtcd = start === startEtcdProxy;
+		assert.equal(members[0]?.role, 'proxy');
+		assert.equal(
+			steps[0]?.rows.some(({ request }) => request === 'renew'),
+			!isEtcd,
+		);
+		assert.equal(/Not measured at .*: lease renewal \(etcd's gRPC proxy/.test(notes.join()), isEtcd);
 	}
 });
 

@@ -230,6 +230,13 @@ export const OPERATIONS: ProveGroup = {
 			programs: [CC, GO],
 			release: { minutes: 2.5, isOptional: true, placement: 'own' },
 		},
+		'bench-compare': {
+			shows:
+				'with emulated cores, quorate bench --compare reports the gain of four API workers over one and names that setting, and it finds no difference between unchanged runs. Needs root and an idle machine',
+			files: ['test/proofs/bench/compare.test.ts'],
+			environment: { QUORATE_DIST: '1' },
+			release: { minutes: 5.5, isOptional: true, placement: 'own' },
+		},
 		'bench-faults': {
 			shows: 'after signals, failed members, a lost lease or a nearly full quota, quorate bench reports what happened, and leaves no key',
 			files: ['test/proofs/bench/faults.test.ts'],

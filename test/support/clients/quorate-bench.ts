@@ -66,9 +66,10 @@ export function runBench(endpoint: string, args: readonly string[], options: Ben
 	return startBench(endpoint, args, options).ended;
 }
 
-/** Asserts the exit code, and that the command wrote a result. */
+/** Asserts the exit code, and that the command wrote a result. On a busy machine, the generator may fall behind, which must turn a 0 into a 3. */
 export function resultOf({ code, stdout, stderr, result }: BenchOutcome, expectedCode = 0): Result {
-	assert.equal(code, expectedCode, `${stdout}${stderr}`);
+	const isBehind = /^No verdict: the load generator fell behind/m.test(stdout);
+	assert.equal(code, expectedCode === 0 && isBehind ? 3 : expectedCode, `${stdout}${stderr}`);
 	assert.ok(result !== null, stderr);
 	return result;
 }

@@ -6,24 +6,28 @@ import { titleIn } from '../../../status/member-title.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { escapeControls } from '../display-bytes.ts';
 import { chartPage } from './chart.ts';
-import { breakdownOf, describeBreakdown, productOf, suggestTuning } from './diagnosis.ts';
+import { compare } from './comparison.ts';
+import { breakdownOf, describeBreakdown, describeSaturation, productOf } from './diagnosis.ts';
 import { BLIND_HISTORY_BYTES_MAX } from './footprint.ts';
 import { findMembers, leaderOf, type Member, type MemberState, readStates } from './members.ts';
 import { type Options, readOptions } from './options.ts';
 import { disturbancesOf, reportLines } from './report.ts';
-import { type MemberResult, RESULT_FORMAT, type Result } from './result.ts';
+import { isLimitedByGenerator, type MemberResult, RESULT_FORMAT, type Result } from './result.ts';
 import { Run } from './run.ts';
+import { type Recorded, readSettings } from './settings.ts';
 
 interface Measured {
 	readonly startedAt: string;
 	readonly members: readonly Member[];
+	/** Keyed by the ID of the member. */
+	readonly settings: ReadonlyMap<string, Recorded>;
 	readonly run: Run;
 	readonly notes: readonly string[];
 }
 
-/** Requests failed, or a member was not measured. `doctor` has the same code for checks that could not run. */
+/** Requests failed, a member was not measured, or the generator fell behind. `doctor` has the same code for checks that could not run. */
 const EXIT_INCOMPLETE = 3;
-const ROLES: readonly MemberResult['role'][] = ['leader', 'follower', 'member', 'learner'];
+const ROLES: readonly MemberResult['role'][] = ['leader', 'follower', 'member', 'proxy', 'learner'];
 
 export async function bench(context: Context): Promise<void> {
 	const { session, out } = context;
@@ -34,6 +38,7 @@ export async function bench(context: Context): Promise<void> {
 	const warn = (line: string): void => context.warn(escapeControls(line));
 	const members = await findMembers(session, options.prefix, note);
 	const states = await readStates(members);
+	const settings = await readSettings(members, states);
 	for (const text of quotaNotes(states)) {
 		note(text);
 	}
@@ -43,8 +48,8 @@ export async function bench(context: Context): Promise<void> {
 	await run.measure(states).finally(() => Promise.all(members.map(({ link }) => link?.session.close())));
 	const ending = interrupt.aborted ? 'it was interrupted' : run.failure;
 	if (run.steps.length > 0) {
-		const result = await resultOf(
-			{ startedAt, members, run, notes: ending === null ? notes : [`The run ended early: ${ending}.`, ...notes] },
+		const result = resultOf(
+			{ startedAt, members, settings, run, notes: ending === null ? notes : [`The run ended early: ${ending}.`, ...notes] },
 			options,
 		);
 		const json = JSON.stringify(result, null, 2);
@@ -55,6 +60,12 @@ export async function bench(context: Context): Promise<void> {
 	}
 	if (ending !== null) {
 		throw new Failure(interrupt.aborted ? EXIT.interrupted : EXIT.error, `the run ended early: ${ending}`);
+	}
+	if (isLimitedByGenerator({ steps: run.steps, limitMilliseconds: options.limitMilliseconds })) {
+		throw new Failure(EXIT_INCOMPLETE, 'the load generator fell behind, so this run does not describe the cluster');
+	}
+	if (options.earlier !== null && isLimitedByGenerator(options.earlier)) {
+		throw new Failure(EXIT_INCOMPLETE, 'the load generator fell behind in the earlier run, so the comparison has no verdict');
 	}
 	// Errors are an expected way for a higher step to miss its limit.
 	if (members.some(({ link }) => link === null) || run.steps[0]?.rows.some(({ max }) => max === null)) {
@@ -69,37 +80,36 @@ function quotaNotes(states: readonly MemberState[]): readonly string[] {
 	return states.every(({ quotaBytes }) => quotaBytes === null) ? ['The quota could not be read, so the default quota was assumed.'] : [];
 }
 
-async function resultOf({ startedAt, members, run, notes }: Measured, { prefix, valueBytes, limitMilliseconds }: Options): Promise<Result> {
-	const { steps, states } = run;
+function resultOf({ startedAt, members, settings, run, notes }: Measured, { prefix, valueBytes, load, limitMilliseconds, earlier }: Options): Result {
+	const { steps, states, roundTrips } = run;
 	const [before = [], after = []] = states;
 	const [leader, lastLeader] = [leaderOf(before), leaderOf(states.at(-1) ?? [])];
 	const listed = members
-		.map(({ id, name, isLearner, link }): MemberResult => {
-			const role = isLearner ? 'learner' : leader === null ? 'member' : id === leader ? 'leader' : 'follower';
-			return { id, name, role, url: link?.url ?? null };
+		.map((member): MemberResult => {
+			const { id, name, link } = member;
+			return { id, name, role: roleOf(member, leader), url: link?.url ?? null, settings: {}, hasAllSettings: false, ...settings.get(id) };
 		})
 		.sort((a, b) => ROLES.indexOf(a.role) - ROLES.indexOf(b.role) || a.name.localeCompare(b.name));
 	const voters = members.filter(({ isLearner }) => !isLearner);
 	const [step] = steps;
-	const isComplete = members.every(({ isListed }) => isListed);
-	const breakdown = step === undefined || leader === null || !isComplete ? null : breakdownOf({ step, voters, leader, states: [before, after] });
+	const isExplained = step !== undefined && roundTrips !== null && listed[0]?.role === 'leader' && members.every(({ isListed }) => isListed);
+	const breakdown = isExplained && leader !== null ? breakdownOf({ step, voters, leader, roundTrips, states: [before, after] }) : null;
+	const figures = { product: productOf(before), prefix, valueBytes, load, limitMilliseconds, members: listed, steps, breakdown };
 	const hasMoved = leader !== null && lastLeader !== null && lastLeader !== leader;
 	const findings = [
 		...(hasMoved ? [`The leader changed from ${titleIn(listed, leader)} to ${titleIn(listed, lastLeader)} during the run.`] : []),
 		...steps.flatMap((each) => disturbancesOf(each, listed)),
-		...describeBreakdown(breakdown, step),
-		...(await suggestTuning(voters, before)),
+		...(load.requests.includes('put') ? describeBreakdown(figures) : []),
+		...describeSaturation([states.at(-2) ?? [], states.at(-1) ?? []], listed),
 	];
-	return {
-		format: RESULT_FORMAT,
-		startedAt,
-		product: productOf(before),
-		prefix,
-		valueBytes,
-		limitMilliseconds,
-		members: listed,
-		steps,
-		breakdown,
-		notes: [...notes, ...findings],
-	};
+	const result = { format: RESULT_FORMAT, startedAt, ...figures, notes: [...notes, ...findings] } as const;
+	return { ...result, comparison: earlier === null ? null : compare(result, earlier) };
+}
+
+/** A proxy's responses carry the ID of a member behind it, whose role is not the proxy's. */
+function roleOf({ id, isLearner, link }: Member, leader: string | null): MemberResult['role'] {
+	if (link !== null && link.proxy !== null) {
+		return 'proxy';
+	}
+	return isLearner ? 'learner' : leader === null ? 'member' : id === leader ? 'leader' : 'follower';
 }

@@ -1,16 +1,24 @@
 /** Explains the latency of a put at the leader by the network and the disks, and words what would help. */
 
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
-import { meanOf, type Samples, samplesOf } from '../../../base/text/metric-lines.ts';
+import { increases, meanOf, type Samples, samplesOf } from '../../../base/text/metric-lines.ts';
 import { showMs } from '../../../base/text/quantities.ts';
-import { hasDefaultTimeouts } from '../../../services/member-facts/compared-options.ts';
-import { FACTS_PATH, readFacts } from '../../../services/member-facts/facts.ts';
-import { hasFallenBehind } from './load.ts';
-import { type Member, type MemberState, pageAt } from './members.ts';
-import { type Breakdown, type Result, rowOf, type Step } from './result.ts';
+import { titleIn } from '../../../status/member-title.ts';
+import { CLUSTER, KV } from '../methods.ts';
+import { rawBytes } from '../raw-text.ts';
+import { callOnce, type Link, type Member, type MemberState, productIn } from './members.ts';
+import { type Breakdown, hasFallenBehind, type Result, rowOf, type Step } from './result.ts';
 import { rounded } from './series.ts';
 
+/** The fastest of several requests at the leader, while the run sends no others. */
+export interface RoundTrips {
+	/** A request that waits neither for the store nor for another member. A serializable get would not do, because it can wait for other clients' writes. */
+	readonly local: number;
+	readonly linearizable: number;
+}
+
 export interface Evidence {
+	readonly roundTrips: RoundTrips;
 	readonly step: Step;
 	readonly voters: readonly Pick<Member, 'id'>[];
 	readonly leader: string;
@@ -19,32 +27,55 @@ export interface Evidence {
 }
 
 const FSYNC = 'etcd_disk_wal_fsync_duration_seconds';
-const IDLE_METRIC = 'quorate_thread_idle_seconds_total';
 const RECENT_RTT = 'quorate_peer_recent_round_trip_seconds';
+const PROBES_MAX = 20;
+const PROBING_MILLISECONDS = 2_000;
+const SATURATED_SHARE_MIN = 0.8;
 
 const REMEDIES = {
 	client: 'The largest part is the round trip from this machine to the leader. It would help to run the clients closer to the leader.',
 	network: 'The largest part is the network. It would help to place the leader and a majority of the voters closer together.',
 	disk: 'The largest part is the disk. It would help to give the WAL a faster disk, or one of its own (--wal-dir).',
-	other:
-		'The largest part is what the usual RTT and fsync do not explain. Check the CPU of the members and of this machine, and the links for packet loss and jitter.',
 };
 
 export function productOf(states: readonly MemberState[]): Result['product'] {
-	const lines = states.flatMap(({ metrics }) => [...(metrics?.keys() ?? [])]);
-	return lines.some((line) => line.startsWith('quorate_')) ? 'quorate' : lines.length > 0 ? 'etcd' : 'unknown';
+	return states.flatMap(({ metrics }) => productIn(metrics ?? new Map()) ?? [])[0] ?? 'unknown';
+}
+
+/** Returns null if a request fails. */
+export async function measureRoundTrips({ session }: Link, key: string): Promise<RoundTrips | null> {
+	const timeOf = async (send: () => Promise<unknown>): Promise<number> => {
+		const start = performance.now();
+		await send();
+		return performance.now() - start;
+	};
+	const fastest = { local: Number.POSITIVE_INFINITY, linearizable: Number.POSITIVE_INFINITY };
+	const end = performance.now() + PROBING_MILLISECONDS;
+	try {
+		for (let i = 0; i < PROBES_MAX && performance.now() < end; i++) {
+			const local = await timeOf(() => callOnce(session, CLUSTER.list, { linearizable: false }, PROBING_MILLISECONDS));
+			const linearizable = await timeOf(() => callOnce(session, KV.range, { key: rawBytes(key) }, PROBING_MILLISECONDS));
+			fastest.local = Math.min(fastest.local, local);
+			fastest.linearizable = Math.min(fastest.linearizable, linearizable);
+		}
+		return fastest;
+	} catch {
+		return null;
+	}
 }
 
 /** Returns null if requests at the leader failed or were not measured, or if the leader changed. */
-export function breakdownOf({ step, voters, leader, states }: Evidence): Breakdown | null {
+export function breakdownOf({ step, voters, leader, states, roundTrips }: Evidence): Breakdown | null {
 	const [puts, gets, localGets] = (['put', 'get', 'serializableGet'] as const).map((name) => rowOf(step, { id: leader }, name));
-	if (puts?.mean == null || gets?.min == null || localGets?.min == null || step.elections.length > 0) {
+	if (puts?.mean == null || step.elections.length > 0) {
 		return null;
 	}
+	const local = Math.min(roundTrips.local, localGets?.min ?? Number.POSITIVE_INFINITY);
+	const linearizable = Math.min(roundTrips.linearizable, gets?.min ?? Number.POSITIVE_INFINITY);
 	const metricsOf = (id: string): readonly Samples[] => states.flatMap((each) => each.find((state) => state.id === id)?.metrics ?? []);
 	// etcd's RTT metric is unusable: it has a sample every 30 s, of a moving average that includes handshakes. A linearizable get takes one round trip
-	// to a quorum more than a serializable get, and the fastest ones have not waited for anything else.
-	const quorumRtt = voters.length === 1 ? 0 : Math.max(0, gets.min - localGets.min);
+	// to a quorum more than a local request, and the fastest ones have not waited for anything else.
+	const quorumRtt = voters.length === 1 ? 0 : Math.max(0, linearizable - local);
 	const rtts = rttsOf({ voters, leader, quorumRtt }, metricsOf(leader).at(-1) ?? new Map());
 	const paths = voters.flatMap(({ id }) => {
 		const disk = meanOf(
@@ -53,7 +84,7 @@ export function breakdownOf({ step, voters, leader, states }: Evidence): Breakdo
 		);
 		return disk === null ? [] : [{ id, disk, network: rtts.get(id) ?? 0 }];
 	});
-	const known = { put: puts.mean, client: localGets.min };
+	const known = { put: puts.mean, client: rounded(local) ?? 0 };
 	if (paths.length < voters.length) {
 		return { ...known, network: rounded(quorumRtt) ?? 0, disk: null, other: null };
 	}
@@ -82,10 +113,15 @@ function rttsOf(
 	return new Map(rtts.map(({ id, rtt }) => [id, Math.max(0, rtt - excess)]));
 }
 
-export function describeBreakdown(breakdown: Breakdown | null, step: Step | undefined): readonly string[] {
+export function describeBreakdown({
+	breakdown,
+	steps: [step],
+	product,
+	members,
+}: Pick<Result, 'breakdown' | 'steps' | 'product' | 'members'>): readonly string[] {
 	if (breakdown === null) {
 		return [
-			'The shares of the network and the disk are not available: they need the member list and one leader, at which all puts and gets succeed.',
+			'The shares of the network and the disk are not available: they need the member list and one leader, without a proxy, at which all puts and gets succeed.',
 		];
 	}
 	const { put, client, network, disk, other } = breakdown;
@@ -96,21 +132,32 @@ export function describeBreakdown(breakdown: Breakdown | null, step: Step | unde
 	const parts = { client, network, disk, other };
 	const largest = (['client', 'network', 'disk', 'other'] as const).reduce((a, b) => (parts[b] > parts[a] ? b : a));
 	const isDistorted = step !== undefined && hasFallenBehind(step);
-	const remedy = isDistorted ? 'These parts are unreliable, because this machine fell behind. Repeat the run from an idle one.' : REMEDIES[largest];
+	const cpu =
+		product === 'quorate' ? 'Run quorate doctor during the load: it names a saturated thread, and what would help.' : 'Check the CPU of the members.';
+	const links = members.length > 1 ? ' Also check the links for packet loss and jitter.' : '';
+	const remedies = { ...REMEDIES, other: `The largest part is what the usual RTT and fsync do not explain. ${cpu}${links}` };
+	const remedy = isDistorted ? 'These parts are unreliable, because this machine fell behind.' : remedies[largest];
 	return [`${start}, disk ${showMs(disk)}, other ${showMs(other)}.`, remedy];
 }
 
-/**
- * Suggests automatic tuning if a quorate cluster can fail over, and every voter reports the default timeouts. With authentication, only root may read
- * them. etcd is recognized by its lack of IDLE_METRIC.
- */
-export async function suggestTuning(voters: readonly Member[], states: readonly MemberState[]): Promise<readonly string[]> {
-	if (voters.length < 3 || !states.every(({ metrics }) => metrics !== null && samplesOf(metrics, IDLE_METRIC).length > 0)) {
-		return [];
-	}
-	const pages = await Promise.all(voters.map(({ link }) => (link === null ? null : pageAt(link, FACTS_PATH))));
-	const options = pages.map((page) => readFacts(page ?? '')?.options);
-	return options.every(hasDefaultTimeouts)
-		? ['With --tuning auto on all members, a silent leader is replaced sooner: see docs/how-to/sites.md#set-the-timeouts.']
-		: [];
+/** Names the busiest thread of each member, if it was saturated between the two states. The thread of the WAL is meant to be busy. */
+export function describeSaturation([before, after]: Evidence['states'], members: Result['members']): readonly string[] {
+	return after.flatMap(({ id, metrics }) => {
+		const start = before.find((state) => state.id === id)?.metrics ?? null;
+		if (start === null || metrics === null) {
+			return [];
+		}
+		const secondsOf = (metric: string): ReadonlyMap<string, number> =>
+			increases({ at: 0, samples: start }, { at: 0, samples: metrics }, metric, (labels) => labels['thread'] ?? null);
+		const idle = secondsOf('quorate_thread_idle_seconds_total');
+		const [busiest] = [...secondsOf('quorate_thread_busy_seconds_total')]
+			.map(([thread, busy]) => ({ thread, share: busy / (busy + (idle.get(thread) ?? 0)) }))
+			.filter(({ thread, share }) => thread !== 'log' && share >= SATURATED_SHARE_MIN)
+			.sort((a, b) => b.share - a.share);
+		if (busiest === undefined) {
+			return [];
+		}
+		const finding = `The thread ${busiest.thread} of ${titleIn(members, id)} was busy ${Math.round(100 * busiest.share)} % of the time.`;
+		return [`${finding} During such a load, quorate doctor reports what would help.`];
+	});
 }

@@ -7,14 +7,14 @@ import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import { EXIT, Failure } from '../command.ts';
 import { LEASE } from '../methods.ts';
 import { type Session, textOfError } from '../session.ts';
+import { renew } from '../session-transport.ts';
 import { accessHint, callOnce, type MemberState } from './members.ts';
 import type { Options } from './options.ts';
 
-/** The measured renewals keep the lease alive. */
 export const TTL_SECONDS = 30;
+const RENEWAL_MILLISECONDS = 5_000;
 const QUOTA_SHARE_MAX = 0.05;
 const FULLNESS_MAX = 0.9;
-/** Also bounds the number of latencies that the generator keeps in memory. */
 const HISTORY_BYTES_MAX = 256 * 2 ** 20;
 /** The budget if the size of the store is unknown. It fits a default run on seven members. */
 export const BLIND_HISTORY_BYTES_MAX = 4 * 2 ** 20;
@@ -58,6 +58,24 @@ export async function grantLease(sessions: readonly Session[]): Promise<Long> {
 		}
 	}
 	throw new Failure(EXIT.error, `cannot create a lease, so nothing was written: ${textOfError(failure)}${accessHint(failure)}`);
+}
+
+/** Renews the lease at all members, because the measured requests need not include renewals. Returns a function that stops the renewals. */
+export function keepLease(sessions: readonly Session[], id: Long, onGone: () => void): () => void {
+	let isKept = true;
+	const timer = setInterval(() => {
+		for (const session of sessions) {
+			renew(session, id, RENEWAL_MILLISECONDS).then(
+				({ message }) => (isKept && Number(message.TTL ?? 0) <= 0 ? onGone() : null),
+				// Another member or a later attempt may succeed.
+				() => null,
+			);
+		}
+	}, RENEWAL_MILLISECONDS);
+	return () => {
+		isKept = false;
+		clearInterval(timer);
+	};
 }
 
 /** Deletes the keys. It sends the request to all members, because any of them may be down. Returns false if none confirms it. */

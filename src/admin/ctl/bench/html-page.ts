@@ -8,7 +8,8 @@ table{border-collapse:collapse;display:block;overflow-x:auto}th,td{padding:.15re
 th:first-child,td:first-child{text-align:left}.plots{display:flex;flex-wrap:wrap;align-items:start;gap:1rem;margin-bottom:1rem}svg{width:560px;max-width:100%;height:auto}
 svg text{font-size:11px;fill:currentColor}svg .title{font-weight:600;font-size:12px}.grid{stroke:var(--grid)}.line{fill:none;stroke-width:1.8}
 .d1{stroke-dasharray:6 4}.d2{stroke-dasharray:2 3}.c0{stroke:var(--c0)}.c1{stroke:var(--c1)}.c2{stroke:var(--c2)}
-.c3{stroke:var(--c3)}.c4{stroke:var(--c4)}.c5{stroke:var(--c5)}.c6{stroke:var(--c6)}code{overflow-wrap:anywhere}`;
+.c3{stroke:var(--c3)}.c4{stroke:var(--c4)}.c5{stroke:var(--c5)}.c6{stroke:var(--c6)}code,.summary{overflow-wrap:anywhere}
+h1{font-size:1.4rem}.summary{flex:1 1 20rem}`;
 
 /** `title` is text, and `body` is HTML. */
 export function htmlPage({ title, body }: { readonly title: string; readonly body: string }): string {

@@ -2,9 +2,10 @@
 import { setImmediate as nextIteration, setTimeout as pause } from 'node:timers/promises';
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { getOrInsert } from '../../../base/get-or-insert.ts';
+import { quantile } from '../../../base/quantile.ts';
 import { GRPC, RpcError } from '../../../clients/library/rpc-error.ts';
-import { type MemberRequests, SENT_REQUESTS, type SentRequest } from './requests.ts';
-import { REQUEST_NAMES, type RequestName, type Step } from './result.ts';
+import type { MemberRequests } from './requests.ts';
+import { LATE_MILLISECONDS, MISSES_SHARE_MAX, REQUEST_NAMES, type RequestName, type SentRequest, type Step } from './result.ts';
 import { rounded, Series } from './series.ts';
 
 export interface Pace {
@@ -32,13 +33,10 @@ interface Target {
  * scheduled start, and its latency counts from the earlier of the two times.
  */
 const EARLY_MILLISECONDS = 2;
-export const LATE_MILLISECONDS = 10;
 /** For each member. Further requests count as unanswered, and are not sent. */
 const IN_FLIGHT_MAX = 2_000;
 /** A generator that is behind handles responses after this many requests. */
 const BURST_MAX = 8;
-/** The share of the requests that may be slower than the p99. */
-const MISSES_SHARE_MAX = 0.01;
 /** Without this limit, a rate that this machine cannot generate would prolong the run at full speed. */
 const DELAY_SECONDS_MAX = 10;
 
@@ -48,7 +46,8 @@ export class Load {
 	readonly #ports: LoadPorts;
 	readonly #series = new Map<string, Series>();
 	readonly #inFlight = new Map<MemberRequests, Set<Promise<void>>>();
-	readonly #generator = { requests: 0, late: 0, delayMax: 0 };
+	/** How long after its scheduled start each request was sent. */
+	readonly #delays: number[] = [];
 	readonly #elections: number[] = [];
 	readonly #startedAt = performance.now();
 	#term = 0;
@@ -63,7 +62,7 @@ export class Load {
 	/** Returns once every request has succeeded, failed or timed out. */
 	async run(): Promise<Step> {
 		const { rate, milliseconds } = this.#pace;
-		const targets = this.#members.flatMap((member) => SENT_REQUESTS.filter((name) => !member.refusals.has(name)).map((name) => ({ member, name })));
+		const targets = this.#members.flatMap((member) => member.kinds.map((name) => ({ member, name })));
 		const interval = MILLISECONDS_PER_SECOND / rate / targets.length;
 		let sent = 0;
 		for (const target of shuffledRounds(targets, Math.ceil((rate * milliseconds) / MILLISECONDS_PER_SECOND))) {
@@ -85,15 +84,13 @@ export class Load {
 				return series === undefined ? [] : [{ member: id, request, ...series.figures() }];
 			}),
 		);
-		const generator = { ...this.#generator, delayMax: rounded(this.#generator.delayMax) ?? 0 };
+		const generator = summarizeDelays(this.#delays);
 		return { rate, seconds: Math.round(sent * interval) / MILLISECONDS_PER_SECOND, rows, generator, elections: this.#elections };
 	}
 
 	#send({ member, name }: Target, due: number): void {
 		const now = performance.now();
-		this.#generator.requests += 1;
-		this.#generator.late += now - due > LATE_MILLISECONDS ? 1 : 0;
-		this.#generator.delayMax = Math.max(this.#generator.delayMax, now - due);
+		this.#delays.push(Math.max(0, now - due));
 		const inFlight = getOrInsert(this.#inFlight, member, () => new Set<Promise<void>>());
 		const track = (request: RequestName, outcome: Promise<void>): void => {
 			const series = getOrInsert(this.#series, `${member.link.id} ${request}`, () => new Series(this.#pace.limitMilliseconds));
@@ -122,7 +119,7 @@ export class Load {
 
 	async #record(series: Series, outcome: Promise<void>, { due, from }: { readonly due: number; readonly from: number }): Promise<void> {
 		const { rate, milliseconds, limitMilliseconds } = this.#pace;
-		const second = Math.floor((due - this.#startedAt) / MILLISECONDS_PER_SECOND);
+		const second = (due - this.#startedAt) / MILLISECONDS_PER_SECOND;
 		try {
 			await outcome;
 			series.record({ second, milliseconds: performance.now() - from });
@@ -141,9 +138,11 @@ export class Load {
 	}
 }
 
-/** True if the generator sent enough requests late to affect a p99. */
-export function hasFallenBehind({ generator }: Step): boolean {
-	return generator.late > MISSES_SHARE_MAX * generator.requests;
+function summarizeDelays(delays: readonly number[]): Step['generator'] {
+	const sorted = delays.toSorted((a, b) => a - b);
+	const at = (share: number): number => rounded(quantile(sorted, share)) ?? 0;
+	const late = sorted.filter((delay) => delay > LATE_MILLISECONDS).length;
+	return { requests: sorted.length, late, delayMax: at(1), delays: { p50: at(0.5), p99: at(0.99) } };
 }
 
 /** Yields each target once per round. In a fixed order, a get would always follow a put by the same time, which would bias its latency. */

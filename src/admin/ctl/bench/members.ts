@@ -28,12 +28,15 @@ export interface Link {
 	readonly session: Session;
 	readonly id: string;
 	readonly clusterId: string;
+	/** The product whose gRPC proxy serves the URL, or null. */
+	readonly proxy: 'quorate' | 'etcd' | null;
 }
 
 /** A field is null if the member does not report it to this user. */
 export interface MemberState {
 	readonly id: string;
 	readonly leader: string | null;
+	/** The size that counts toward the quota. */
 	readonly storeBytes: number | null;
 	readonly quotaBytes: number | null;
 	readonly metrics: Samples | null;
@@ -49,6 +52,8 @@ interface Search {
 }
 
 const STATE_MILLISECONDS = 3_000;
+/** Only the gRPC proxies of etcd and quorate serve this page. */
+const PROXY_METRICS_PATH = '/proxy/metrics';
 const OK = 200;
 
 /** Makes one call. Unlike `Session.call`, it does not retry while the member is down, which would hide the failure and load the generator. */
@@ -115,7 +120,8 @@ async function reach(member: pb.Member.$Shape, { session, given, clusterId, pref
 	}
 	const why = problems.join('; ') || 'it has not started, and has no client URL';
 	const link = given.find((each) => each.id === id) ?? null;
-	note(link === null ? `${found.name} was not measured: ${why}.` : `${found.name} was measured at ${link.url}, which may be a proxy: ${why}.`);
+	const what = link?.proxy === null ? 'may be a proxy' : 'is a proxy';
+	note(link === null ? `${found.name} was not measured: ${why}.` : `${found.name} was measured at ${link.url}, which ${what}: ${why}.`);
 	return { ...found, link };
 }
 
@@ -129,7 +135,9 @@ async function connect(cluster: Session, { url, prefix }: { readonly url: string
 			}
 			throw error;
 		});
-		return { url, session, id: memberText(header?.member_id), clusterId: memberText(header?.cluster_id) };
+		const page = await pageAt({ url, session }, PROXY_METRICS_PATH);
+		const proxy = page === null ? null : productIn(readSamples(page.split('\n')));
+		return { url, session, id: memberText(header?.member_id), clusterId: memberText(header?.cluster_id), proxy };
 	} catch (error) {
 		await session.close();
 		const text = textOfError(error);
@@ -161,17 +169,28 @@ async function readState(link: Link): Promise<MemberState> {
 	const metrics = samplesOf(samples, 'etcd_server_id').some(([, { labels }]) => labels['server_id'] === id) ? samples : null;
 	const read = (name: string): number => (metrics === null ? 0 : totalOf(metrics, name));
 	const leader = status === null && read('etcd_server_is_leader') === 1 ? id : memberText(status?.leader);
+	// etcd's quota counts the whole file, but quorate's counts only the pages in use.
+	const [size, sizeMetric] =
+		productIn(samples) === 'quorate'
+			? [status?.dbSizeInUse, 'etcd_mvcc_db_total_size_in_use_in_bytes']
+			: [status?.dbSize, 'etcd_mvcc_db_total_size_in_bytes'];
 	return {
 		id,
 		leader: leader === '0' ? null : leader,
-		storeBytes: Number(status?.dbSize ?? 0) || read('etcd_mvcc_db_total_size_in_bytes') || null,
+		storeBytes: Number(size ?? 0) || read(sizeMetric) || null,
 		quotaBytes: read('etcd_server_quota_backend_bytes') || Number(status?.dbSizeQuota ?? 0) || null,
 		metrics,
 	};
 }
 
+/** Returns null if the metrics are from neither product. */
+export function productIn(metrics: Samples): 'quorate' | 'etcd' | null {
+	const has = (prefix: string): boolean => [...metrics.keys()].some((line) => line.startsWith(prefix));
+	return has('quorate_') ? 'quorate' : has('etcd_') ? 'etcd' : null;
+}
+
 /** Returns null if the member does not serve the page in time, or not to this user. */
-export async function pageAt({ session, url }: Link, path: string): Promise<string | null> {
+export async function pageAt({ session, url }: Pick<Link, 'session' | 'url'>, path: string): Promise<string | null> {
 	const done = new AbortController();
 	const page = await Promise.race([memberPage(session, url, path), wait(STATE_MILLISECONDS, done.signal)]).catch(() => null);
 	done.abort();

@@ -5,9 +5,11 @@ import { dirname, resolve } from 'node:path';
 import type { FlagValues } from '../../../base/arguments/flag-values.ts';
 import { MILLISECONDS_PER_HOUR, MILLISECONDS_PER_SECOND, showGoDuration } from '../../../base/duration.ts';
 import { reasonOf } from '../../../base/reason.ts';
+import { showBytes } from '../../../base/text/quantities.ts';
+import { decodeTextFile } from '../../../base/text-encoding.ts';
 import { type Context, EXIT, Failure, noArguments } from '../command.ts';
 import { numberBetween, wantsJson } from '../extras/arguments.ts';
-import { PAGE_TITLE, parseResult, type Result } from './result.ts';
+import { type LoadShape, PAGE_TITLE, parseResult, type Result, type SentRequest } from './result.ts';
 
 export interface Options {
 	readonly rate: number;
@@ -15,6 +17,7 @@ export interface Options {
 	/** Null for a run at one rate. */
 	readonly limitMilliseconds: number | null;
 	readonly valueBytes: number;
+	readonly load: LoadShape;
 	/** Ends with a random name, so that no existing key and no other run can be below it. */
 	readonly prefix: string;
 	/** The path of the two files, without the extension. */
@@ -27,6 +30,13 @@ export const RATE_MAX = 10_000;
 /** A value begins with the number of its put. */
 export const SEQUENCE_BYTES = 4;
 const VALUE_BYTES_MAX = 2 ** 20;
+const CONNECTIONS_MAX = 1_000;
+const WATCHERS_MAX = 10_000;
+const LIST_KEYS_MAX = 10_000;
+/** The members and the generator hold many responses at once if a member falls behind. */
+const LIST_BYTES_MAX = 4 * 2 ** 20;
+/** The names that --requests accepts. */
+const KINDS: Readonly<Record<string, SentRequest>> = { put: 'put', get: 'get', 'serializable-get': 'serializableGet', list: 'list', renew: 'renew' };
 const STEP_MILLISECONDS = 10_000;
 /** Caps --command-timeout for the measured requests, so that the lease cannot expire while a step waits for its last responses. */
 export const TIMEOUT_MILLISECONDS_MAX = 10_000;
@@ -39,15 +49,42 @@ export function readOptions(context: Context): Options {
 	const id = randomBytes(RUN_ID_BYTES).toString('hex');
 	const hasSteps = flags.isGiven('step-until');
 	const duration = durationBetween(flags, 'duration', [MILLISECONDS_PER_SECOND, MILLISECONDS_PER_HOUR]);
+	const valueBytes = numberBetween(flags, 'value-size', SEQUENCE_BYTES, VALUE_BYTES_MAX);
 	return {
 		rate: numberBetween(flags, 'rate', 1, RATE_MAX),
 		milliseconds: hasSteps && !flags.isGiven('duration') ? STEP_MILLISECONDS : duration,
 		limitMilliseconds: hasSteps ? durationBetween(flags, 'step-until', [1, TIMEOUT_MILLISECONDS_MAX]) : null,
-		valueBytes: numberBetween(flags, 'value-size', SEQUENCE_BYTES, VALUE_BYTES_MAX),
+		valueBytes,
+		load: readLoad(flags, valueBytes),
 		prefix: `${flags.text('prefix')}quorate-bench-${id}/`,
 		earlier: flags.isGiven('compare') ? readEarlier(flags.text('compare')) : null,
 		output: outputOf(flags, id),
 		isJson: wantsJson(flags),
+	};
+}
+
+function readLoad(flags: FlagValues, valueBytes: number): LoadShape {
+	const names = flags.texts('requests');
+	if (names.length === 0 || !names.every((name) => Object.hasOwn(KINDS, name))) {
+		throw new Failure(EXIT.badArguments, `--requests=${names.join()}: must be one or more of ${Object.keys(KINDS).join(', ')}`);
+	}
+	const countFor = (request: SentRequest, name: string, [min, max]: readonly [number, number]): number => {
+		const count = numberBetween(flags, name, min, max);
+		if (count > 0 && flags.isGiven(name) && !names.includes(request)) {
+			throw new Failure(EXIT.badArguments, `--${name}=${count}: needs ${request} in --requests`);
+		}
+		return names.includes(request) ? count : 0;
+	};
+	const listKeys = countFor('list', 'list-keys', [1, LIST_KEYS_MAX]);
+	if (listKeys * valueBytes > LIST_BYTES_MAX) {
+		const rule = `the values of a list must not exceed ${showBytes(LIST_BYTES_MAX)}; lower it or --value-size`;
+		throw new Failure(EXIT.badArguments, `--list-keys=${listKeys}: ${rule}`);
+	}
+	return {
+		connections: numberBetween(flags, 'connections', 1, CONNECTIONS_MAX),
+		watchers: countFor('put', 'watchers', [0, WATCHERS_MAX]),
+		requests: Object.entries(KINDS).flatMap(([name, request]) => (names.includes(name) ? [request] : [])),
+		listKeys,
 	};
 }
 
@@ -62,7 +99,7 @@ function durationBetween(flags: FlagValues, name: string, [min, max]: readonly [
 
 function readEarlier(path: string): Result {
 	try {
-		const result = statSync(path).size > EARLIER_BYTES_MAX ? null : parseResult(readFileSync(path, 'utf8'));
+		const result = statSync(path).size > EARLIER_BYTES_MAX ? null : parseResult(readText(path));
 		if (result === null) {
 			throw new Error('must be a complete JSON file that quorate bench wrote');
 		}
@@ -70,6 +107,15 @@ function readEarlier(path: string): Result {
 	} catch (error) {
 		throw new Failure(EXIT.badArguments, `--compare=${path}: ${reasonOf(error)}`);
 	}
+}
+
+/** An editor or a shell's redirection may have added a BOM, or converted the file to UTF-16. */
+function readText(path: string): string {
+	const decoded = decodeTextFile(readFileSync(path));
+	if (!decoded.ok) {
+		throw new Error(decoded.problem);
+	}
+	return decoded.text;
 }
 
 function outputOf(flags: FlagValues, id: string): string {
@@ -96,7 +142,7 @@ function isOwnOutput(path: string): boolean {
 	try {
 		accessSync(path, constants.W_OK);
 		const stats = statSync(path);
-		const text = stats.isFile() && stats.size <= EARLIER_BYTES_MAX ? readFileSync(path, 'utf8') : '';
+		const text = stats.isFile() && stats.size <= EARLIER_BYTES_MAX ? readText(path) : '';
 		return parseResult(text) !== null || text.includes(`<title>${PAGE_TITLE} `);
 	} catch {
 		return false;

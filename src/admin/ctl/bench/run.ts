@@ -7,12 +7,13 @@ import { listOf } from '../../../status/member-title.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { ProgressBar } from '../progress-bar.ts';
 import { textOfError } from '../session.ts';
-import { grantLease, historyBytes, isLeaseGone, quotaObstacle, revokeLease, TTL_SECONDS } from './footprint.ts';
-import { hasFallenBehind, Load, type Pace } from './load.ts';
-import { accessHint, type Member, type MemberState, readStates } from './members.ts';
+import { measureRoundTrips, type RoundTrips } from './diagnosis.ts';
+import { grantLease, historyBytes, isLeaseGone, keepLease, quotaObstacle, revokeLease, TTL_SECONDS } from './footprint.ts';
+import { Load, type Pace } from './load.ts';
+import { accessHint, leaderOf, type Member, type MemberState, readStates } from './members.ts';
 import { type Options, RATE_MAX } from './options.ts';
 import { MemberRequests } from './requests.ts';
-import { REQUESTS, type Step, slowestRow } from './result.ts';
+import { missesByDelay, missesLimit, REQUESTS, type Step } from './result.ts';
 
 export interface RunPorts {
 	readonly interrupt: AbortSignal;
@@ -22,13 +23,16 @@ export interface RunPorts {
 
 /** Lets the watchers start, and the JIT compile the request path. */
 const WARM_UP_MILLISECONDS = 2_000;
-/** A delay of the generator below this share of the limit does not explain a missed step. */
-const DELAY_SHARE_MIN = 0.25;
+/** Bounds the number of latencies that the generator keeps in memory. */
+const STEP_REQUESTS_MAX = 5_000_000;
+const LEASE_GONE = 'its lease expired or was revoked';
 
 export class Run {
 	readonly steps: Step[] = [];
 	/** The members' states before the first step, and after each step. */
 	readonly states: (readonly MemberState[])[] = [];
+	/** Measured at the leader, before the first step. */
+	roundTrips: RoundTrips | null = null;
 	readonly #members: readonly Member[];
 	readonly #options: Options;
 	readonly #ports: RunPorts;
@@ -51,9 +55,10 @@ export class Run {
 	/** `states` holds the members' current states. */
 	async measure(states: readonly MemberState[]): Promise<void> {
 		const links = this.#members.flatMap(({ link }) => link ?? []);
-		const { rate, milliseconds } = this.#options;
-		const next = this.#historyOf({ rate, milliseconds: milliseconds + WARM_UP_MILLISECONDS });
-		const obstacle = quotaObstacle(states, { written: 0, next });
+		const { rate, milliseconds, load, prefix } = this.#options;
+		const setup = historyBytes(links.length + load.listKeys, this.#options);
+		const next = setup + this.#historyOf({ rate, milliseconds: milliseconds + WARM_UP_MILLISECONDS });
+		const obstacle = quotaObstacle(states, { written: 0, next }) ?? this.#sizeObstacle(rate);
 		if (obstacle !== null) {
 			throw new Failure(
 				EXIT.error,
@@ -62,16 +67,18 @@ export class Run {
 		}
 		const sessions = links.map(({ session }) => session);
 		const lease = await grantLease(sessions);
+		const stopRenewals = keepLease(sessions, lease, () => this.#failure.abort(LEASE_GONE));
 		try {
 			this.#requests = links.map((link) => new MemberRequests(link, this.#options, lease));
 			await this.#prepare();
 			await this.#load({ rate, milliseconds: Math.min(milliseconds, WARM_UP_MILLISECONDS), limitMilliseconds: null }, 'Warming up');
+			const leader = links.find(({ id }) => id === leaderOf(states));
+			this.roundTrips = leader === undefined ? null : await measureRoundTrips(leader, prefix);
 			this.states.push(await readStates(this.#members));
 			await this.#runSteps(next);
 		} finally {
-			for (const requests of this.#requests) {
-				requests.stopWatching();
-			}
+			stopRenewals();
+			await Promise.all(this.#requests.map((requests) => requests.close()));
 			if (!(await revokeLease(sessions, lease))) {
 				this.#ports.warn(`Warning: the lease could not be revoked. Its keys expire once the cluster has had a leader for ${TTL_SECONDS} s.`);
 			}
@@ -80,15 +87,25 @@ export class Run {
 
 	async #prepare(): Promise<void> {
 		await Promise.all(this.#requests.map((requests) => requests.prepare()));
-		if (this.#requests.every(({ refusals }) => refusals.has('put'))) {
-			const error = this.#requests[0]?.refusals.get('put');
-			throw new Failure(EXIT.error, `cannot write below ${this.#options.prefix}: ${textOfError(error)}${accessHint(error)}`);
-		}
-		for (const { link, refusals } of this.#requests.filter((each) => each.refusals.size > 0)) {
+		const { prefix, load } = this.#options;
+		const cannotWrite = (error: unknown): never => {
+			throw new Failure(EXIT.error, `cannot write below ${prefix}: ${textOfError(error)}${accessHint(error)}`);
+		};
+		const writer = this.#requests.find(({ refusals }) => !refusals.has('put')) ?? cannotWrite(this.#requests[0]?.refusals.get('put'));
+		const omissions = this.#requests.flatMap(({ link, refusals, isWatching }) => {
 			const { name } = this.#members.find(({ id }) => id === link.id) ?? { name: link.id };
-			const titles = [...[...refusals.keys()].map((request) => REQUESTS[request]), REQUESTS.watch];
-			this.#ports.note(`Not measured at ${name}: ${listOf(titles)} (${textOfError([...refusals.values()][0])}).`);
+			const refused = load.requests.filter((request) => refusals.has(request));
+			const titles = [...refused.map((request) => REQUESTS[request]), ...(load.watchers > 0 && !isWatching ? [REQUESTS.watch] : [])];
+			const error = refusals.get(refused[0] ?? 'get');
+			return titles.length === 0 ? [] : [`Not measured at ${name}: ${listOf(titles)} (${textOfError(error)}).`];
+		});
+		if (this.#requests.every(({ kinds }) => kinds.length === 0)) {
+			throw new Failure(EXIT.error, `none of --requests can be measured. ${omissions.join(' ')}`);
 		}
+		for (const text of omissions) {
+			this.#ports.note(text);
+		}
+		await writer.fillList(this.#stop).catch(cannotWrite);
 	}
 
 	/** `history` is the size of the history after the first step. */
@@ -104,7 +121,7 @@ export class Run {
 				return;
 			}
 			const next = this.#historyOf({ rate: 2 * rate, milliseconds });
-			const obstacle = 2 * rate > RATE_MAX ? `the highest rate is ${RATE_MAX}` : quotaObstacle(states, { written, next });
+			const obstacle = this.#sizeObstacle(2 * rate) ?? quotaObstacle(states, { written, next });
 			const verdict = this.#verdictOf(step, { limitMilliseconds, obstacle });
 			if (verdict !== null) {
 				this.#ports.note(verdict);
@@ -123,9 +140,9 @@ export class Run {
 				passed === undefined
 					? `The first step missed ${limit}.`
 					: `The highest rate within ${limit} was ${passed.rate} requests/s of each kind at each member.`;
-			const hasErrors = step.rows.some(({ max }) => max === null);
-			const isOwnFault = !hasErrors && hasFallenBehind(step) && step.generator.delayMax > DELAY_SHARE_MIN * limitMilliseconds;
-			return isOwnFault ? `${verdict} This machine fell behind in the last step, so the cluster may sustain more.` : verdict;
+			return missesByDelay(step, limitMilliseconds)
+				? `${verdict} This machine fell behind in the last step, so the cluster may sustain more.`
+				: verdict;
 		}
 		return obstacle === null ? null : `All steps met ${limit}. No higher rate was tried, because ${obstacle}.`;
 	}
@@ -137,7 +154,7 @@ export class Run {
 		const fail = (reason: string): void => this.#failure.abort(reason);
 		const onPutError = (error: unknown): void => {
 			if (isLeaseGone(error)) {
-				fail('its lease expired or was revoked');
+				fail(LEASE_GONE);
 			} else if (error instanceof RpcError && error.message === CODES.no_space.text) {
 				fail(textOfError(error));
 			}
@@ -146,12 +163,21 @@ export class Run {
 		return load.run().finally(() => progress.end());
 	}
 
-	#historyOf({ rate, milliseconds }: Pick<Pace, 'rate' | 'milliseconds'>): number {
-		const members = this.#members.filter(({ link }) => link !== null).length;
-		return historyBytes(members * Math.ceil((rate * milliseconds) / MILLISECONDS_PER_SECOND), this.#options);
+	#historyOf(pace: Pick<Pace, 'rate' | 'milliseconds'>): number {
+		return this.#options.load.requests.includes('put') ? historyBytes(this.#requestsOfKind(pace), this.#options) : 0;
 	}
-}
 
-function missesLimit(step: Step, limitMilliseconds: number): boolean {
-	return (slowestRow(step)?.p99 ?? Number.POSITIVE_INFINITY) > limitMilliseconds;
+	/** Returns why a step at this rate is too large for the generator, or null. */
+	#sizeObstacle(rate: number): string | null {
+		const { milliseconds, load } = this.#options;
+		const requests = load.requests.length * this.#requestsOfKind({ rate, milliseconds });
+		if (rate > RATE_MAX) {
+			return `the highest rate is ${RATE_MAX}`;
+		}
+		return requests > STEP_REQUESTS_MAX ? `the step would have ${requests} requests, and its limit is ${STEP_REQUESTS_MAX}` : null;
+	}
+
+	#requestsOfKind({ rate, milliseconds }: Pick<Pace, 'rate' | 'milliseconds'>): number {
+		return this.#members.filter(({ link }) => link !== null).length * Math.ceil((rate * milliseconds) / MILLISECONDS_PER_SECOND);
+	}
 }

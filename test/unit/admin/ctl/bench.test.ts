@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { chartPage } from '../../../../src/admin/ctl/bench/chart.ts';
-import { breakdownOf } from '../../../../src/admin/ctl/bench/diagnosis.ts';
+import { breakdownOf, describeBreakdown, describeSaturation } from '../../../../src/admin/ctl/bench/diagnosis.ts';
 import { quotaObstacle } from '../../../../src/admin/ctl/bench/footprint.ts';
 import type { MemberState } from '../../../../src/admin/ctl/bench/members.ts';
 import { reportLines } from '../../../../src/admin/ctl/bench/report.ts';
-import { parseResult, RESULT_FORMAT, type RequestName, type Result, type Row, type Step } from '../../../../src/admin/ctl/bench/result.ts';
+import { parseResult, type Result } from '../../../../src/admin/ctl/bench/result.ts';
 import { Series } from '../../../../src/admin/ctl/bench/series.ts';
 import { ROOT } from '../../../../src/admin/ctl/commands.ts';
 import { runCtl } from '../../../../src/admin/ctl/main.ts';
@@ -17,25 +17,9 @@ import { findSubcommand } from '../../../../src/base/arguments/parse-command.ts'
 import { readSamples } from '../../../../src/base/text/metric-lines.ts';
 import { GRPC, RpcError } from '../../../../src/clients/library/rpc-error.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
+import { compared, resultWith, rowWith, stepWith } from './bench-fixture.ts';
 
 const MIB = 2 ** 20;
-
-function rowWith(member: string, request: RequestName, milliseconds: number): Row {
-	const series = new Series(null);
-	series.record({ second: 0, milliseconds });
-	return { member, request, ...series.figures() };
-}
-
-function stepWith(rows: readonly Row[]): Step {
-	return { rate: 1, seconds: 1, rows, generator: { requests: rows.length, late: 0, delayMax: 0 }, elections: [] };
-}
-
-function resultWith(names: readonly string[], milliseconds: number): Result {
-	const members = names.map((name, i) => ({ id: name, name, role: i === 0 ? ('leader' as const) : ('follower' as const), url: null }));
-	const steps = [stepWith(names.map((name) => rowWith(name, 'put', milliseconds)))];
-	const head = { format: RESULT_FORMAT, startedAt: 'today', product: 'etcd', prefix: '/', valueBytes: 4, limitMilliseconds: null } as const;
-	return { ...head, members, steps, breakdown: null, notes: names };
-}
 
 function stateWith(fields: Partial<MemberState>): MemberState {
 	return { id: 'a', leader: 'a', storeBytes: null, quotaBytes: null, metrics: null, ...fields };
@@ -67,7 +51,7 @@ test('bench: quota: the history is limited by the fullest store, by a share of t
 	assert.equal(obstacle([store(9_000, -1)], 0, 200), null);
 });
 
-function breakdownWith(fsyncMs: Readonly<Record<string, number | null>>, leaderLines: readonly string[]) {
+function breakdownWith(fsyncMs: Readonly<Record<string, number | null>>, leaderLines: readonly string[], [get, localGet] = [11, 1]) {
 	const statesAfter = (count: number) =>
 		Object.entries(fsyncMs).map(([id, ms]) => {
 			const fsyncs = [
@@ -76,8 +60,14 @@ function breakdownWith(fsyncMs: Readonly<Record<string, number | null>>, leaderL
 			];
 			return stateWith({ id, metrics: ms === null ? null : readSamples([...fsyncs, ...(id === 'a' ? leaderLines : [])]) });
 		});
-	const step = stepWith([rowWith('a', 'put', 50), rowWith('a', 'get', 11), rowWith('a', 'serializableGet', 1)]);
-	return breakdownOf({ step, voters: Object.keys(fsyncMs).map((id) => ({ id })), leader: 'a', states: [statesAfter(100), statesAfter(200)] });
+	const step = stepWith([rowWith('a', 'put', 50), rowWith('a', 'get', get), rowWith('a', 'serializableGet', localGet)]);
+	return breakdownOf({
+		step,
+		roundTrips: { local: 1, linearizable: 11 },
+		voters: Object.keys(fsyncMs).map((id) => ({ id })),
+		leader: 'a',
+		states: [statesAfter(100), statesAfter(200)],
+	});
 }
 
 test('bench: breakdown: a put waits for the fastest majority', () => {
@@ -98,19 +88,43 @@ test('bench: breakdown: the disk is not available without the metrics of every v
 	assert.deepEqual(breakdownWith({ a: 1, b: 1, c: null }, []), { put: 50, client: 1, network: 10, disk: null, other: null });
 });
 
+test('bench: breakdown: gets that waited for writes do not move the network to the client', () => {
+	assert.deepEqual(breakdownWith({ a: 1, b: 1, c: 1 }, [], [21, 12]), { put: 50, client: 1, network: 10, disk: 1, other: 38 });
+});
+
+test('bench: breakdown: for the rest at a single member of quorate, the advice is doctor, and not the links', () => {
+	const breakdown = { put: 50, client: 1, network: 0, disk: 1, other: 48 };
+	const text = describeBreakdown({ ...resultWith(['a'], 50), product: 'quorate', breakdown }).join(' ');
+	assert.deepEqual([text.includes('quorate doctor'), text.includes('links')], [true, false]);
+});
+
+test("bench: a saturated thread is named, unless it is the WAL's", () => {
+	const after = (seconds: number, api: number) => {
+		const lines = Object.entries({ 'api/0': api, log: 1 }).flatMap(([thread, busy]) => [
+			`quorate_thread_busy_seconds_total{thread="${thread}"} ${busy * seconds}`,
+			`quorate_thread_idle_seconds_total{thread="${thread}"} ${900 + (1 - busy) * seconds}`,
+		]);
+		return [stateWith({ metrics: readSamples(lines) })];
+	};
+	const notesAt = (api: number) => describeSaturation([after(0, api), after(10, api)], resultWith(['a'], 1).members).join();
+	assert.match(notesAt(0.95), /^The thread api\/0 of a was busy 95 % of the time\..*quorate doctor/);
+	assert.equal(notesAt(0.5), '');
+});
+
 test('bench: comparison: the leaders are side by side, even if the members differ', () => {
-	const lines = reportLines(resultWith(['q1'], 2), resultWith(['e2', 'e1'], 7)).filter((line) => line.startsWith('put'));
-	assert.deepEqual(
-		lines.map((line) => line.replace(/ +/g, ' ')),
-		['put q1 (leader) 2.00 2.00 2.00 0 0 e2 (leader) 7.00 7.00 7.00', 'put - - - - - - e1 (follower) 7.00 7.00 7.00'],
-	);
+	const earlier = resultWith(['e2', 'e1'], 7);
+	const lines = reportLines(compared(resultWith(['q1'], 2), earlier), earlier).filter((line) => line.includes(' p50 '));
+	assert.match(lines[0], /^put +q1 \(leader\), earlier e2 +p50 +7.00 +2.00 /);
 });
 
 test('bench: markup and control characters in a name stay text', () => {
-	const odd = resultWith(['<b>"x"\x1b[2J'], 1);
-	const page = chartPage(odd, odd);
+	const name = '<b>"x"\x1b[2J';
+	const withSetting = (result: Result, value: string) => ({ ...result, members: [{ ...result.members[0], settings: { [name]: value } }] });
+	const earlier = withSetting(resultWith([name], 9), name);
+	const odd = compared(withSetting(resultWith([name], 1), ''), earlier);
+	const page = chartPage(odd, earlier);
 	assert.ok(page.includes('&lt;b&gt;') && !page.includes('<b>'));
-	assert.ok(!reportLines(odd, odd).join('').includes('\x1b'));
+	assert.ok(!reportLines(odd, earlier).join('').includes('\x1b'));
 });
 
 test('bench: an earlier result is rejected if it is truncated, or if a field has the wrong type', () => {
@@ -130,6 +144,12 @@ test('bench: options: an error names the option, its value and the rule', async 
 	const cases = [
 		[[`--compare=${link}`, `--output=${earlier}`], `--output=${earlier}: must differ from --compare`],
 		[[`--output=${foreign}`], `--output=${foreign}: would overwrite ${foreign}.json`],
+		[['--connections=0'], '--connections=0: must be an integer from 1 to 1000'],
+		[['--requests=put,scan'], '--requests=put,scan: must be one or more of put, get, serializable-get, list, renew'],
+		[['--requests='], '--requests=: must be one or more of'],
+		[['--requests=get', '--watchers=5'], '--watchers=5: needs put in --requests'],
+		[['--list-keys=5'], '--list-keys=5: needs list in --requests'],
+		[['--requests=list', '--value-size=1MiB'], '--list-keys=500: the values of a list must not exceed 4.0 MiB'],
 		[['--rate=0'], '--rate=0: must be an integer from 1 to 10000'],
 		[['--duration=-2s'], '--duration=-2s: must be from 1s to 1h0m0s'],
 		[['--step-until=0'], '--step-until=0s: must be from 1ms to 10s'],
@@ -152,5 +172,7 @@ test('bench: the abbreviation b still means backup', () => {
 test('bench: a comparison shows what disturbed the earlier run', () => {
 	const earlier = resultWith(['a'], 1);
 	const disturbed = { ...earlier, steps: earlier.steps.map((step) => ({ ...step, elections: [0.5] })) };
-	assert.ok(reportLines(resultWith(['a'], 1), disturbed).includes('Earlier: At 1 requests/s, a leader was elected after 0.5 s.'));
+	assert.ok(
+		reportLines(resultWith(['a'], 1), disturbed).includes('Earlier: At 1 requests/s, a new leader was first seen 0.5 s into the measurement.'),
+	);
 });
