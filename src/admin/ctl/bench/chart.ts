@@ -15,7 +15,7 @@ const FAILED = Number.MAX_VALUE;
 export function chartPage(result: Result, earlier: Result | null): string {
 	const runs = earlier === null ? [result] : [result, earlier];
 	// A chart must stay marked when it is copied without the rest of the page.
-	const mark = runs.some(isLimitedByGenerator) ? 'UNRELIABLE, the load generator fell behind: ' : '';
+	const mark = runs.some(isLimitedByGenerator) ? 'UNRELIABLE RUN: ' : '';
 	const plots = [stepPlot(runs, mark), ...REQUEST_NAMES.map((request) => percentilePlot(runs, request, mark))];
 	const text = (line: string): string => escapeText(escapeControls(line));
 	const paragraphs = (lines: readonly string[]): string => lines.map((line) => `<p>${text(line)}</p>`).join('\n');

@@ -20,7 +20,7 @@ Exit codes: 0 success, 1 the run failed or ended early, 2 no connection, 3 reque
 or the load generator fell behind, 5 interrupted, 128 a bad option value.`,
 		examples: `quorate bench --endpoints http://10.0.0.1:2379 --output before
 quorate bench --endpoints http://10.0.0.1:2379 --compare before.json
-quorate bench --endpoints http://10.0.0.1:2379 --connections 32 --requests put,list --watchers 100
+quorate bench --endpoints http://10.0.0.1:2379 --connections 32 --requests put,list --watchers 20
 quorate bench --endpoints http://10.0.0.1:2379 --step-until 50ms`,
 		flags: [
 			{ name: 'compare', type: 'string', help: 'JSON file of an earlier run, to compare with this one' },

@@ -28,6 +28,7 @@ export interface Evidence {
 
 const FSYNC = 'etcd_disk_wal_fsync_duration_seconds';
 const RECENT_RTT = 'quorate_peer_recent_round_trip_seconds';
+const WAL_THREAD = 'log/0';
 const PROBES_MAX = 20;
 const PROBING_MILLISECONDS = 2_000;
 const SATURATED_SHARE_MIN = 0.8;
@@ -152,7 +153,7 @@ export function describeSaturation([before, after]: Evidence['states'], members:
 		const idle = secondsOf('quorate_thread_idle_seconds_total');
 		const [busiest] = [...secondsOf('quorate_thread_busy_seconds_total')]
 			.map(([thread, busy]) => ({ thread, share: busy / (busy + (idle.get(thread) ?? 0)) }))
-			.filter(({ thread, share }) => thread !== 'log' && share >= SATURATED_SHARE_MIN)
+			.filter(({ thread, share }) => thread !== WAL_THREAD && share >= SATURATED_SHARE_MIN)
 			.sort((a, b) => b.share - a.share);
 		if (busiest === undefined) {
 			return [];

@@ -100,7 +100,7 @@ test('bench: breakdown: for the rest at a single member of quorate, the advice i
 
 test("bench: a saturated thread is named, unless it is the WAL's", () => {
 	const after = (seconds: number, api: number) => {
-		const lines = Object.entries({ 'api/0': api, log: 1 }).flatMap(([thread, busy]) => [
+		const lines = Object.entries({ 'api/0': api, 'log/0': 1 }).flatMap(([thread, busy]) => [
 			`quorate_thread_busy_seconds_total{thread="${thread}"} ${busy * seconds}`,
 			`quorate_thread_idle_seconds_total{thread="${thread}"} ${900 + (1 - busy) * seconds}`,
 		]);
