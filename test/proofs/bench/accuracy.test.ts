@@ -15,9 +15,14 @@ import type { MemberAddresses } from '../../support/members/member.ts';
 import { withShapedCluster } from '../../support/network/shaped-cluster.ts';
 import { DiskFaults } from '../../support/storage/disk-faults.ts';
 
-/** The cluster and all clients share the cores of one machine. */
-const RATE = 10;
-const SECONDS = 40;
+/** At each of the three members. The cluster and all clients share the cores of one machine. */
+const RATE = 30;
+/**
+ * A process that is idle for longer between its requests has colder caches, and measures more: the Go client's median serializable get nearly
+ * doubles from 120 to 10 requests per second. Each Go process therefore sends as many requests as bench does at all members together.
+ */
+const GO_RATE = 3 * RATE;
+const SECONDS = 14;
 const PAUSE_RATE = 20;
 const KEYS = { prefix: '/go/', keys: 1, valueBytes: 256 };
 const PAUSE_MS = 500;
@@ -32,29 +37,26 @@ const GO_FIGURES = {
 };
 const GO_MODES = Object.keys(GO_FIGURES) as (keyof typeof GO_FIGURES)[];
 
-/** Returns the medians that differ by more than 10 % and by more than 0.3 ms. */
-async function disagreements(cluster: Cluster, roundTrip: number): Promise<readonly string[]> {
+/** Returns the medians of one kind of request that differ by more than 10 % and by more than 0.3 ms. */
+async function disagreements(cluster: Cluster, roundTrip: number, mode: keyof typeof GO_FIGURES): Promise<readonly string[]> {
 	const [leader, follower] = [await cluster.leader(), await cluster.follower()];
-	const loads = [leader, follower]
-		.flatMap((member) => GO_MODES.map((mode) => ({ member, mode })))
-		.map((load, i) => ({ ...load, driver: new Driver(100 * i, null) }));
+	const loads = [leader, follower].map((member, i) => ({ member, keys: { ...KEYS, prefix: `/go${i}/` }, driver: new Driver(100 * i, null) }));
 	try {
-		for (const [i, { member, driver }] of loads.entries()) {
+		for (const { member, keys, driver } of loads) {
 			await driver.run({ mode: 'connect', endpoints: [member.clientUrl], connections: 1 });
-			await driver.run({ mode: 'fill', ...KEYS, prefix: `/go${i}/` });
+			await driver.run({ mode: 'fill', ...keys });
 		}
-		const bench = startBench(leader.clientUrl, [`--rate=${RATE}`, `--duration=${SECONDS}s`]);
+		const kind = mode === 'get-serializable' ? 'serializable-get' : mode;
+		const bench = startBench(leader.clientUrl, [`--requests=${kind}`, `--rate=${RATE}`, `--duration=${SECONDS}s`]);
 		await bench.measuring();
 		const results = await Promise.all(
-			loads.map(({ mode, driver }, i) =>
-				driver.run({ mode, ...KEYS, prefix: `/go${i}/`, rate: RATE, seconds: SECONDS, watchers: mode === 'put' ? 1 : 0 }),
-			),
+			loads.map(({ keys, driver }) => driver.run({ mode, ...keys, rate: GO_RATE, seconds: SECONDS, watchers: mode === 'put' ? 1 : 0 })),
 		);
 		const result = resultOf(await bench.ended);
-		return loads.flatMap(({ member, mode }, i) =>
+		return loads.flatMap(({ member }, i) =>
 			Object.entries(GO_FIGURES[mode](results[i])).flatMap(([request, go]) => {
 				const own = rowAt(result, member.name, request as RequestName).p50 ?? Number.NaN;
-				const line = `${request} at ${member === leader ? 'the leader' : 'a follower'}: ${own.toFixed(2)} ms, Go ${go.toFixed(2)} ms, Go late ${results[i].late.p50}`;
+				const line = `${request} at ${member === leader ? 'the leader' : 'a follower'}: ${own.toFixed(2)} ms, Go ${go.toFixed(2)} ms`;
 				console.log(`figure: ${roundTrip} ms RTT, ${line}`);
 				return Math.abs(own - go) <= Math.max(0.1 * go, 0.3) ? [] : [line];
 			}),
@@ -70,7 +72,11 @@ for (const roundTrip of [2, 20]) {
 	test(`bench: accuracy: at ${roundTrip} ms RTT, the medians agree with those of etcd's Go client`, () =>
 		withShapedCluster(3, { flags: FLAGS }, async (cluster, network) => {
 			await network.shape({ roundTrip });
-			assert.deepEqual(await disagreements(cluster, roundTrip), []);
+			const found = [];
+			for (const mode of GO_MODES) {
+				found.push(...(await disagreements(cluster, roundTrip, mode)));
+			}
+			assert.deepEqual(found, []);
 		}));
 }
 

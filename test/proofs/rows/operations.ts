@@ -228,7 +228,7 @@ export const OPERATIONS: ProveGroup = {
 			files: ['test/proofs/bench/accuracy.test.ts'],
 			environment: { QUORATE_DIST: '1' },
 			programs: [CC, GO],
-			release: { minutes: 2.5, isOptional: true, placement: 'own' },
+			release: { minutes: 3.5, isOptional: true, placement: 'own' },
 		},
 		'bench-compare': {
 			shows:

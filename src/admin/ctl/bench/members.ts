@@ -79,7 +79,8 @@ export async function findMembers(session: Session, prefix: string, note: Search
 	for (const { url } of given.filter((link) => !search.given.includes(link))) {
 		note(`${url} belongs to another cluster than ${first.url}, and was not measured.`);
 	}
-	const listed = await Promise.any(search.given.map((link) => listMembers(link))).catch((error: AggregateError) => {
+	const proxies = new Set<Link>();
+	const listed = await Promise.any(search.given.map((link) => listMembers(link, proxies))).catch((error: AggregateError) => {
 		note(`Only --endpoints were measured, because the members could not be listed: ${textOfError(error.errors[0])}.`);
 		for (const problem of attempts.filter((each) => typeof each === 'string')) {
 			note(`Not measured: ${problem}.`);
@@ -87,15 +88,20 @@ export async function findMembers(session: Session, prefix: string, note: Search
 		return null;
 	});
 	if (listed === null) {
-		const distinct = new Map(search.given.map((link) => [link.id, link]));
+		// The proxy of etcd 3.4 has no page of its own, and is recognized only by its member list.
+		const links = search.given.map((link): Link => (proxies.has(link) ? { ...link, proxy: link.proxy ?? 'etcd' } : link));
+		const distinct = new Map(links.map((link) => [link.id, link]));
 		return [...distinct.values()].map((link) => ({ id: link.id, name: link.url, isLearner: false, isListed: false, link }));
 	}
 	return Promise.all(listed.map((member) => reach(member, search)));
 }
 
-async function listMembers({ session, id }: Link): Promise<readonly pb.Member.$Shape[]> {
+/** Adds the link to `proxies` if its list lacks the member that responded. */
+async function listMembers(link: Link, proxies: Set<Link>): Promise<readonly pb.Member.$Shape[]> {
+	const { session, id } = link;
 	const members = (await callOnce(session, CLUSTER.list, {})).members ?? [];
 	if (!members.some(({ ID }) => memberText(ID) === id)) {
+		proxies.add(link);
 		throw new Error('the endpoint is a proxy, which lists only proxies');
 	}
 	return members;
