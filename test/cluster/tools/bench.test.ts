@@ -62,9 +62,9 @@ test('bench: a run whose generator is suspended has no verdict, and exits with 3
 	bench.signal('SIGSTOP');
 	await delay(1_000);
 	bench.signal('SIGCONT');
-	const { code, stdout } = await bench.ended;
+	const { code, stdout, result } = await bench.ended;
 	assert.match(stdout, /^No verdict: the load generator fell behind in this run\.$/m);
-	assert.equal(code, 3);
+	assert.deepEqual([code, result?.isReliable], [3, false]);
 });
 
 test('bench: --compare opens a result of 0.9.0 that was saved with a BOM', async () => {

@@ -85,6 +85,13 @@ for (const version of ['quorate', DEBIAN, ETCD_VERSION]) {
 			assert.doesNotMatch(outcome.stdout, /--tuning/);
 			assert.match(readFileSync(`${outcome.output}.html`, 'utf8'), /<polyline/);
 		});
+		await t.test('that user can list and watch on several connections, but only root gets all settings of quorate', async () => {
+			const load = ['--prefix=/app/', '--requests=put,list', '--list-keys=20', '--connections=3', '--watchers=4'];
+			const [app, root] = [resultOf(await bench('--user=app:p', ...load)), resultOf(await bench('--user=root:r', ...load))];
+			assert.deepEqual([...new Set(app.steps[0]?.rows.map(({ request }) => request))], ['put', 'list', 'watch']);
+			assert.match(app.members[0]?.settings?.['version'] ?? '', /^\d+\.\d+/);
+			assert.deepEqual([app.members[0]?.hasAllSettings, root.members[0]?.hasAllSettings], [false, version === 'quorate']);
+		});
 		await t.test('a user who may not read gets the puts and renewals, and a note', async () => {
 			const { steps, notes } = resultOf(await bench('--user=writer:p', '--prefix=/app/'));
 			assert.deepEqual([...new Set(steps[0]?.rows.map(({ request }) => request))], ['put', 'renew']);

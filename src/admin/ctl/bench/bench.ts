@@ -102,7 +102,13 @@ function resultOf({ startedAt, members, settings, run, notes }: Measured, { pref
 		...(load.requests.includes('put') ? describeBreakdown(figures) : []),
 		...describeSaturation([states.at(-2) ?? [], states.at(-1) ?? []], listed),
 	];
-	const result = { format: RESULT_FORMAT, startedAt, ...figures, notes: [...notes, ...findings] } as const;
+	const result = {
+		format: RESULT_FORMAT,
+		startedAt,
+		isReliable: !isLimitedByGenerator(figures),
+		...figures,
+		notes: [...notes, ...findings],
+	} as const;
 	return { ...result, comparison: earlier === null ? null : compare(result, earlier) };
 }
 

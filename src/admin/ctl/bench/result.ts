@@ -39,6 +39,8 @@ export interface Result {
 	readonly valueBytes: number;
 	readonly load?: LoadShape;
 	readonly limitMilliseconds: number | null;
+	/** False if the load generator fell behind, so that the run does not describe the cluster. */
+	readonly isReliable?: boolean;
 	/** The leader is first. */
 	readonly members: readonly MemberResult[];
 	readonly steps: readonly Step[];
