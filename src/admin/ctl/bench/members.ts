@@ -28,12 +28,15 @@ export interface Link {
 	readonly session: Session;
 	readonly id: string;
 	readonly clusterId: string;
+	/** The product whose gRPC proxy serves the URL, or null. */
+	readonly proxy: 'quorate' | 'etcd' | null;
 }
 
 /** A field is null if the member does not report it to this user. */
 export interface MemberState {
 	readonly id: string;
 	readonly leader: string | null;
+	/** The size that counts toward the quota. */
 	readonly storeBytes: number | null;
 	readonly quotaBytes: number | null;
 	readonly metrics: Samples | null;
@@ -49,6 +52,8 @@ interface Search {
 }
 
 const STATE_MILLISECONDS = 3_000;
+/** Only the gRPC proxies of etcd and quorate serve this page. */
+const PROXY_METRICS_PATH = '/proxy/metrics';
 const OK = 200;
 
 /** Makes one call. Unlike `Session.call`, it does not retry while the member is down, which would hide the failure and load the generator. */
@@ -74,7 +79,8 @@ export async function findMembers(session: Session, prefix: string, note: Search
 	for (const { url } of given.filter((link) => !search.given.includes(link))) {
 		note(`${url} belongs to another cluster than ${first.url}, and was not measured.`);
 	}
-	const listed = await Promise.any(search.given.map((link) => listMembers(link))).catch((error: AggregateError) => {
+	const proxies = new Set<Link>();
+	const listed = await Promise.any(search.given.map((link) => listMembers(link, proxies))).catch((error: AggregateError) => {
 		note(`Only --endpoints were measured, because the members could not be listed: ${textOfError(error.errors[0])}.`);
 		for (const problem of attempts.filter((each) => typeof each === 'string')) {
 			note(`Not measured: ${problem}.`);
@@ -82,15 +88,20 @@ export async function findMembers(session: Session, prefix: string, note: Search
 		return null;
 	});
 	if (listed === null) {
-		const distinct = new Map(search.given.map((link) => [link.id, link]));
+		// The proxy of etcd 3.4 has no page of its own, and is recognized only by its member list.
+		const links = search.given.map((link): Link => (proxies.has(link) ? { ...link, proxy: link.proxy ?? 'etcd' } : link));
+		const distinct = new Map(links.map((link) => [link.id, link]));
 		return [...distinct.values()].map((link) => ({ id: link.id, name: link.url, isLearner: false, isListed: false, link }));
 	}
 	return Promise.all(listed.map((member) => reach(member, search)));
 }
 
-async function listMembers({ session, id }: Link): Promise<readonly pb.Member.$Shape[]> {
+/** Adds the link to `proxies` if its list lacks the member that responded. */
+async function listMembers(link: Link, proxies: Set<Link>): Promise<readonly pb.Member.$Shape[]> {
+	const { session, id } = link;
 	const members = (await callOnce(session, CLUSTER.list, {})).members ?? [];
 	if (!members.some(({ ID }) => memberText(ID) === id)) {
+		proxies.add(link);
 		throw new Error('the endpoint is a proxy, which lists only proxies');
 	}
 	return members;
@@ -115,7 +126,8 @@ async function reach(member: pb.Member.$Shape, { session, given, clusterId, pref
 	}
 	const why = problems.join('; ') || 'it has not started, and has no client URL';
 	const link = given.find((each) => each.id === id) ?? null;
-	note(link === null ? `${found.name} was not measured: ${why}.` : `${found.name} was measured at ${link.url}, which may be a proxy: ${why}.`);
+	const what = link?.proxy === null ? 'may be a proxy' : 'is a proxy';
+	note(link === null ? `${found.name} was not measured: ${why}.` : `${found.name} was measured at ${link.url}, which ${what}: ${why}.`);
 	return { ...found, link };
 }
 
@@ -129,7 +141,9 @@ async function connect(cluster: Session, { url, prefix }: { readonly url: string
 			}
 			throw error;
 		});
-		return { url, session, id: memberText(header?.member_id), clusterId: memberText(header?.cluster_id) };
+		const page = await pageAt({ url, session }, PROXY_METRICS_PATH);
+		const proxy = page === null ? null : productIn(readSamples(page.split('\n')));
+		return { url, session, id: memberText(header?.member_id), clusterId: memberText(header?.cluster_id), proxy };
 	} catch (error) {
 		await session.close();
 		const text = textOfError(error);
@@ -161,17 +175,28 @@ async function readState(link: Link): Promise<MemberState> {
 	const metrics = samplesOf(samples, 'etcd_server_id').some(([, { labels }]) => labels['server_id'] === id) ? samples : null;
 	const read = (name: string): number => (metrics === null ? 0 : totalOf(metrics, name));
 	const leader = status === null && read('etcd_server_is_leader') === 1 ? id : memberText(status?.leader);
+	// etcd's quota counts the whole file, but quorate's counts only the pages in use.
+	const [size, sizeMetric] =
+		productIn(samples) === 'quorate'
+			? [status?.dbSizeInUse, 'etcd_mvcc_db_total_size_in_use_in_bytes']
+			: [status?.dbSize, 'etcd_mvcc_db_total_size_in_bytes'];
 	return {
 		id,
 		leader: leader === '0' ? null : leader,
-		storeBytes: Number(status?.dbSize ?? 0) || read('etcd_mvcc_db_total_size_in_bytes') || null,
+		storeBytes: Number(size ?? 0) || read(sizeMetric) || null,
 		quotaBytes: read('etcd_server_quota_backend_bytes') || Number(status?.dbSizeQuota ?? 0) || null,
 		metrics,
 	};
 }
 
+/** Returns null if the metrics are from neither product. */
+export function productIn(metrics: Samples): 'quorate' | 'etcd' | null {
+	const has = (prefix: string): boolean => [...metrics.keys()].some((line) => line.startsWith(prefix));
+	return has('quorate_') ? 'quorate' : has('etcd_') ? 'etcd' : null;
+}
+
 /** Returns null if the member does not serve the page in time, or not to this user. */
-export async function pageAt({ session, url }: Link, path: string): Promise<string | null> {
+export async function pageAt({ session, url }: Pick<Link, 'session' | 'url'>, path: string): Promise<string | null> {
 	const done = new AbortController();
 	const page = await Promise.race([memberPage(session, url, path), wait(STATE_MILLISECONDS, done.signal)]).catch(() => null);
 	done.abort();
