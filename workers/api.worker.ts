@@ -102,7 +102,9 @@ async function openFeatures(context: ApiContext) {
 		const cpuWait = measureCpuWait();
 		const { collectFacts } = await import('../src/services/member-facts/collect.ts');
 		const collected = await collectFacts(config, self.memberId, readers.sizes().usedBytes);
-		return { ...collected, processId: self.boot.toString(16), cpuWaitMs: await cpuWait };
+		const { exposureOf } = await import('../src/services/member-facts/exposure.ts');
+		const exposure = context.worker.reader.read((view) => exposureOf(config, view));
+		return { ...collected, exposure, processId: self.boot.toString(16), cpuWaitMs: await cpuWait };
 	});
 	return {
 		migration,

@@ -1,7 +1,6 @@
 /**
  * `npm run cluster`: runs the three members of config/cluster-3 locally, and prefixes their output with their names. Ctrl-C stops them all. This
- * script exits once all members have exited. `npm run cluster -- b` starts a single member, for example after it was killed. `npm run cluster --
- * secured` runs config/cluster-3-secured with the certificates in ./pki.
+ * script exits once all members have exited. `npm run cluster -- b` starts a single member, for example after it was killed.
  */
 import type { ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -15,18 +14,16 @@ import { ignoreSignals, isOnTerminal } from '../runtime/process/ignored-signals.
 import { findNode } from '../runtime/process/pinned-node.ts';
 import { MAIN_SCRIPT, startChild } from './child.ts';
 
-const SECURED = 'secured';
+const FOLDER = 'config/cluster-3';
 const MEMBERS = ['a', 'b', 'c'] as const;
 type Name = (typeof MEMBERS)[number];
 const COLORS = { a: 36, b: 33, c: 35 } as const satisfies Record<Name, number>;
 /** Members that are still running this long after SIGTERM are killed. A graceful stop takes at most 5 s. */
 const STOP_MILLISECONDS_MAX = 10_000;
 
-function main(argv: readonly string[]): void {
+function main(args: readonly string[]): void {
 	ignoreSignals();
 	boundNaturalExit();
-	const args = argv.filter((arg) => arg !== SECURED);
-	const folder = args.length === argv.length ? 'cluster-3' : 'cluster-3-secured';
 	const names = args.length === 0 ? MEMBERS : MEMBERS.filter((name) => args.includes(name));
 	const unknown = args.find((arg) => !MEMBERS.some((name) => name === arg));
 	if (unknown !== undefined) {
@@ -36,16 +33,13 @@ function main(argv: readonly string[]): void {
 	if (!node.ok) {
 		endProcess('bad_config', node.problem);
 	}
-	const running = new Map(names.map((name) => [name, startMember(node.path, folder, name)]));
+	const running = new Map(names.map((name) => [name, startMember(node.path, name)]));
 	const stop = { isRequested: false, failures: 0 };
 	for (const [name, child] of running) {
 		child.on('close', (code, signal) => {
 			running.delete(name);
 			stop.failures += code === 0 ? 0 : 1;
-			print(
-				name,
-				`exited with ${signal ?? `exit code ${code}`}${stop.isRequested ? '' : `; to restart it: npm run cluster -- ${argv.length > args.length ? `${SECURED} ` : ''}${name}`}`,
-			);
+			print(name, `exited with ${signal ?? `exit code ${code}`}${stop.isRequested ? '' : `; to restart it: npm run cluster -- ${name}`}`);
 			if (running.size === 0) {
 				process.exitCode = stop.failures === 0 ? 0 : 1;
 			}
@@ -61,8 +55,8 @@ function main(argv: readonly string[]): void {
 	});
 }
 
-function startMember(node: string, folder: string, name: Name): ChildProcess {
-	const child = startChild({ node, script: MAIN_SCRIPT, argv: ['--config-file', configFile(folder, name)], output: 'pipe' });
+function startMember(node: string, name: Name): ChildProcess {
+	const child = startChild({ node, script: MAIN_SCRIPT, argv: ['--config-file', configFile(name)], output: 'pipe' });
 	child.on('error', (error) => endProcess('bad_config', `cannot start ${node}: ${error.message}`));
 	print(name, `started, pid ${child.pid}`);
 	for (const output of [child.stdout, child.stderr]) {
@@ -74,9 +68,9 @@ function startMember(node: string, folder: string, name: Name): ChildProcess {
 }
 
 /** This file runs from src/cli or from dist/src/cli. */
-function configFile(folder: string, name: Name): string {
-	const candidates = ['../../', '../../../'].map((up) => fileURLToPath(new URL(`${up}config/${folder}/${name}.yml`, import.meta.url)));
-	return candidates.find((path) => existsSync(path)) ?? endProcess('bad_config', `config/${folder}/${name}.yml is missing`);
+function configFile(name: Name): string {
+	const candidates = ['../../', '../../../'].map((up) => fileURLToPath(new URL(`${up}${FOLDER}/${name}.yml`, import.meta.url)));
+	return candidates.find((path) => existsSync(path)) ?? endProcess('bad_config', `${FOLDER}/${name}.yml is missing`);
 }
 
 function signalAll(running: ReadonlyMap<Name, ChildProcess>, signal: NodeJS.Signals): void {

@@ -1,35 +1,19 @@
 /** `quorate pki`: a small certificate authority (CA) in a directory. It never overwrites a key, and only `renew` overwrites a certificate. */
 
 import { X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { createAuthority, makeCertificate, saveCertificate, writeRevocations } from '../admin/setup/pki-directory.ts';
 import { FatalError } from '../base/exit-codes.ts';
 import { reasonOf } from '../base/reason.ts';
 import { replaceCertificate } from '../daemon/certificate-file.ts';
 import { printOrExit } from '../daemon/fatal-exit.ts';
-import {
-	AUTHORITY,
-	noteIssued,
-	REVOCATIONS,
-	readAuthority,
-	readBlock,
-	readSigningAuthority,
-	renew,
-	revokedSerials,
-	serialsOf,
-	validFor,
-} from '../net/tls/authority.ts';
+import { AUTHORITY, REVOCATIONS, readAuthority, readBlock, readSigningAuthority, renew, revokedSerials, serialsOf } from '../net/tls/authority.ts';
 import { isIssuedBy } from '../net/tls/trusted-issuers.ts';
 import type { CertifiedKey } from '../net/tls/x509-library.ts';
 import { normalizeSerial } from '../net/trust/revocation-list.ts';
 import { isMissing } from '../storage/fs/durable-files.ts';
 import { type PkiArguments, readPkiArguments } from './arguments/pki.ts';
-
-const AUTHORITY_YEARS = 10;
-const CERTIFICATE_YEARS = 1;
-const PRIVATE_FILE = 0o600;
-const PRIVATE_DIRECTORY = 0o700;
-const PUBLIC_FILE = 0o644;
 
 export async function runPki(argv: readonly string[]): Promise<void> {
 	const wanted = readPkiArguments(argv);
@@ -50,23 +34,18 @@ export async function runPki(argv: readonly string[]): Promise<void> {
 
 async function init({ directory, name, years }: Extract<PkiArguments, { kind: 'init' }>): Promise<void> {
 	refuseExisting(directory, [AUTHORITY]);
-	const { makeAuthority } = await import('../net/tls/x509-library.ts');
-	const authority = await makeAuthority(name, validFor(years ?? AUTHORITY_YEARS));
-	withFiles(() => mkdirSync(directory, { recursive: true, mode: PRIVATE_DIRECTORY }));
-	write(directory, AUTHORITY, authority);
-	await writeRevocations(directory, authority, []);
+	await createAuthority(directory, { name, years }).catch(asBadConfig);
+	printPair(directory, AUTHORITY);
+	printRevocations(directory, 0);
 }
 
 async function issue({ directory, use, names, hosts, years }: Extract<PkiArguments, { kind: 'issue' }>): Promise<void> {
 	const authority = withFiles(() => readSigningAuthority(directory));
 	refuseExisting(directory, names);
-	const { issueCertificate } = await import('../net/tls/x509-library.ts');
-	const purposes = use === 'member' ? (['server', 'client'] as const) : (['client'] as const);
 	for (const name of names) {
-		const commonName = use === 'proxy' ? '' : name;
-		const made = await issueCertificate(authority, { commonName, hosts, purposes, ...validFor(years ?? CERTIFICATE_YEARS) });
-		write(directory, name, made);
-		withFiles(() => noteIssued(directory, name, made.certificate));
+		const made = await makeCertificate(authority, { use, name, hosts, years });
+		withFiles(() => saveCertificate(directory, name, made));
+		printPair(directory, name);
 	}
 }
 
@@ -96,7 +75,9 @@ async function revoke({ directory, names }: Extract<PkiArguments, { kind: 'revok
 			return readsCertificate ? [...recorded, serialOf(directory, name, authority)] : recorded;
 		}),
 	);
-	await writeRevocations(directory, authority, [...revoked, ...more]);
+	const serials = new Set([...revoked, ...more]);
+	await writeRevocations(directory, authority, serials).catch(asBadConfig);
+	printRevocations(directory, serials.size);
 }
 
 /** Returns the certificate's serial number. Throws if another CA issued it, because only that CA's revocation list can revoke it. */
@@ -110,18 +91,11 @@ function serialOf(directory: string, name: string, { certificate }: CertifiedKey
 	return normalizeSerial(found.serialNumber);
 }
 
-async function writeRevocations(directory: string, authority: CertifiedKey, serials: readonly string[]): Promise<void> {
-	const { makeRevocationList } = await import('../net/tls/x509-library.ts');
-	const list = await makeRevocationList(authority, new Set(serials), validFor(1));
-	withFiles(() => writeFileSync(join(directory, REVOCATIONS), list, { mode: PUBLIC_FILE }));
-	process.stdout.write(`${join(directory, REVOCATIONS)}: ${new Set(serials).size} revoked\n`);
+function printRevocations(directory: string, count: number): void {
+	process.stdout.write(`${join(directory, REVOCATIONS)}: ${count} revoked\n`);
 }
 
-function write(directory: string, name: string, { certificate, key }: CertifiedKey): void {
-	withFiles(() => {
-		writeFileSync(join(directory, `${name}.key`), key, { mode: PRIVATE_FILE, flag: 'wx' });
-		writeFileSync(join(directory, `${name}.crt`), certificate, { mode: PUBLIC_FILE, flag: 'wx' });
-	});
+function printPair(directory: string, name: string): void {
 	process.stdout.write(`${join(directory, `${name}.crt`)} and ${join(directory, `${name}.key`)}\n`);
 }
 

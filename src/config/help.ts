@@ -47,6 +47,7 @@ export function helpText(program: ServerName = 'quorate', { isComplete = true } 
 		return `${ETCD_USAGE}\n\n${groups.join('\n')}`;
 	}
 	return `Usage: quorate [flags]
+       quorate init NAME=HOST...        (write the files of a cluster: see quorate init --help)
        quorate ctl COMMAND [flags]      (etcdctl's commands: see quorate ctl --help)
        quorate import FILE [flags]      (restore a snapshot: see quorate import --help)
        quorate recover DIR...           (recover from quorum loss: see quorate recover --help)

@@ -17,7 +17,7 @@ const outdir = join(root, 'dist');
  * daemon that uses the compile cache, and the commands other than the daemon.
  */
 const ENTRIES = {
-	'src/cli': ['launcher', 'launch', 'main', 'daemon', 'cluster', 'check-latency', 'pki', 'recover', 'proxy'],
+	'src/cli': ['launcher', 'launch', 'main', 'daemon', 'cluster', 'check-latency', 'init', 'pki', 'recover', 'proxy'],
 	'src/daemon': ['check-data', 'log-archive', 'renewal', 'take-over'],
 	'src/daemon/restore': ['import', 'import-pitr'],
 	'src/daemon/discovery': ['discover'],
@@ -26,6 +26,7 @@ const ENTRIES = {
 	'src/packaging/lmdb-addon': ['main'],
 	'src/daemon/statefulset': ['prepare'],
 	'src/admin/doctor': ['examination'],
+	'src/admin/setup': ['newcomer'],
 	'src/runtime': ['compiled-files'],
 	'src/net/tls': ['x509-library'],
 	'src/server/tracing': ['open-telemetry'],

@@ -30,10 +30,7 @@ test('tidy: documents: config/default.yml matches the option table', () => {
 });
 
 test('tidy: documents: config/default.yml and the local cluster configurations load without warnings', () => {
-	for (const path of [
-		'config/default.yml',
-		...['a', 'b', 'c'].flatMap((name) => [`config/cluster-3/${name}.yml`, `config/cluster-3-secured/${name}.yml`]),
-	]) {
+	for (const path of ['config/default.yml', ...['a', 'b', 'c'].map((name) => `config/cluster-3/${name}.yml`)]) {
 		const loaded = loadConfig(['--config-file', path], {}, () => ({ ok: true, text: readProject(path) }));
 		assert.deepEqual(loaded.kind === 'serve' ? loaded.warnings : loaded, [], path);
 	}

@@ -5,7 +5,6 @@ import type { Diagnosis } from './finding.ts';
 export { examineCluster } from './cluster/examine.ts';
 export { exitCodeOf } from './finding.ts';
 export { diagnosisJson, diagnosisLines } from './format.ts';
-export { examineAuthority } from './member/authority.ts';
 export { checkClusterUpgrade } from './upgrade/cluster.ts';
 
 /** Imports the implementation lazily, because it depends on server code that fails to load on older versions of Node. */

@@ -14,7 +14,7 @@ export function diagnosisLines({ seen, findings, unseen, notices = [], plan = []
 	const nothing = findings.length === 0 && unseen.length === 0 ? [`No problems found. Checked: ${seen}.`] : [];
 	const found = findings.flatMap((finding) => [...linesOf(finding, painter), '']);
 	const unchecked = unseen.flatMap(({ where, why }) => wrapped(`${where === '' ? '' : `${where}: `}${why}`, 'unchecked'));
-	const noted = notices.flatMap(({ what, why, name }) => wrapped(`${what}. ${why} [${name}]`, 'notice'));
+	const noted = notices.flatMap(({ what, why, name, remedy }) => [...wrapped(`${what}. ${why} [${name}]`, 'notice'), ...wrapped(remedy, 'fix')]);
 	const next = plan.flatMap((step, i) => wrapped(step, i === 0 ? 'next' : ''));
 	return [...nothing, ...(unchecked.length + noted.length + next.length === 0 ? found.slice(0, -1) : found), ...unchecked, ...noted, ...next];
 }

@@ -1,5 +1,7 @@
 /** Parses the command line of `quorate pki`. */
 
+import { LOOPBACK_HOSTS } from '../../admin/setup/addresses.ts';
+import { AUTHORITY_NAME } from '../../admin/setup/pki-directory.ts';
 import { type CommandSpec, type Help, helpOf, readCommandLine, type UsageError, usageError } from '../../base/arguments/command-line.ts';
 import type { FlagValues } from '../../base/arguments/flag-values.ts';
 import { suggestion } from '../../base/arguments/suggestions.ts';
@@ -25,8 +27,6 @@ interface CommonOptions {
 
 const YEARS_MAX = 100;
 const NAMES_MAX = 100;
-/** The default subject alternative names (SANs) of a member certificate. */
-const HOSTS = ['localhost', '127.0.0.1', '::1'];
 
 const PKI: CommandSpec = {
 	name: 'pki',
@@ -53,7 +53,7 @@ certificates, exactly one member needs ca.key (--pki-dir).`,
 		{
 			name: 'san',
 			type: 'strings',
-			shownDefault: HOSTS.join(),
+			shownDefault: LOOPBACK_HOSTS.join(),
 			help: 'IP addresses and DNS names at which the member is reached. Client certificates have none by default. Without this flag, renew keeps the existing addresses.',
 		},
 		{
@@ -63,7 +63,7 @@ certificates, exactly one member needs ca.key (--pki-dir).`,
 			shownDefault: '1',
 			help: "Validity of the certificates in years. init defaults to '10', and renew defaults to the lifetime of the existing certificate.",
 		},
-		{ name: 'name', type: 'string', default: 'quorate CA', help: 'Common name of the CA (init).' },
+		{ name: 'name', type: 'string', default: AUTHORITY_NAME, help: 'Common name of the CA (init).' },
 	],
 };
 
@@ -90,7 +90,7 @@ function commandOf(command: string | undefined, operands: readonly string[], com
 		return usageError(PKI, `pki: unknown command ${JSON.stringify(command)}${hint}`);
 	}
 	if (command === 'init' && operands.length === 0) {
-		return { kind: 'init', name: flags.text('name') || 'quorate CA', ...common };
+		return { kind: 'init', name: flags.text('name') || AUTHORITY_NAME, ...common };
 	}
 	const names = command === 'issue' ? operands.slice(1) : operands;
 	const bad = names.find((name) => !/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(name) || name === 'ca');
@@ -112,7 +112,7 @@ function commandOf(command: string | undefined, operands: readonly string[], com
 		return { kind: 'renew', names, hosts: given, ...common };
 	}
 	if (command === 'issue' && (use === 'member' || use === 'client' || use === 'proxy')) {
-		return { kind: 'issue', use, names, hosts: given ?? (use === 'member' ? HOSTS : []), ...common };
+		return { kind: 'issue', use, names, hosts: given ?? (use === 'member' ? LOOPBACK_HOSTS : []), ...common };
 	}
 	return usageError(PKI, `pki: unknown command ${JSON.stringify([command, ...operands].join(' '))}`);
 }

@@ -26,6 +26,18 @@ export interface MemberFacts {
 	readonly security: SecurityFacts;
 	/** The options that a new member does not inherit when it joins with a token, keyed by name. */
 	readonly localOptions: Readonly<Record<string, string>>;
+	/** Absent in 0.9.0. */
+	readonly exposure?: Exposure;
+}
+
+export interface Exposure {
+	/** The listen URLs that other machines can reach. */
+	readonly clientUrls: readonly string[];
+	readonly peerUrls: readonly string[];
+	/** True if the v3 keys are served only to users. */
+	readonly isAuthEnabled: boolean;
+	/** True if the store holds the data of Kubernetes, whose API server compacts the history. */
+	readonly servesKubernetes: boolean;
 }
 
 export interface SecurityFacts {

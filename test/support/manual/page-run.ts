@@ -45,7 +45,7 @@ function makeWorkspace(replace: Replace): Workspace {
 		cpSync(join(ROOT, name), join(directory, name), { recursive: true });
 	}
 	symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'));
-	for (const name of ['cluster-3', 'cluster-3-secured'].flatMap((folder) => ['a', 'b', 'c'].map((member) => `${folder}/${member}.yml`))) {
+	for (const name of ['a', 'b', 'c'].map((member) => `cluster-3/${member}.yml`)) {
 		const path = join(directory, 'config', name);
 		writeFileSync(path, replace(readFileSync(path, 'utf8')));
 	}

@@ -21,6 +21,7 @@ const PROGRAM = [
 	{ text: 'config', about: 'Validates a configuration' },
 	{ text: 'ctl', about: 'Reads, writes and maintains a cluster' },
 	{ text: 'import', about: 'Imports data from etcd' },
+	{ text: 'init', about: 'Writes the files of a new cluster' },
 	{ text: 'pki', about: 'Creates certificates' },
 ];
 const FILE_FLAG = /(^|-)(cacert|cert|key|data-dir|wal-dir)$/;

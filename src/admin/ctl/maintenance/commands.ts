@@ -7,7 +7,7 @@ const PEER_URLS: Flag = { name: 'peer-urls', type: 'string', help: 'comma-separa
 const MEMBER_ID = '<memberID>';
 const FILE = '<filename>';
 
-/** The flags of the commands that create a join token. */
+/** The flags of the commands that create a join token or a folder for a new member. */
 const INVITATION_FLAGS: readonly Flag[] = [
 	{
 		name: 'client-urls',
@@ -15,7 +15,22 @@ const INVITATION_FLAGS: readonly Flag[] = [
 		help: "client URLs of the new member (default: those of the member that it rebuilds, or else its peer host with the other members' scheme and port)",
 	},
 	{ name: 'join-ttl', type: 'duration', default: '1h', help: 'how long the join token is valid' },
-	{ name: 'pki', type: 'string', help: "`quorate pki` directory from which to issue the new member's certificate" },
+	{
+		name: 'like',
+		type: 'string',
+		help: "a member's folder from `quorate init`; write the new member's folder beside it, with the same settings, instead of a join token",
+	},
+	{
+		name: 'pki',
+		type: 'string',
+		help: "`quorate pki` directory from which to issue the new member's certificate (default with --like: pki, beside that folder)",
+	},
+	{
+		name: 'wait',
+		type: 'duration',
+		default: '10m',
+		help: 'while waiting for the new member, abort and roll back if it makes no progress for this long',
+	},
 ];
 
 export const MAINTENANCE_COMMANDS: readonly Command[] = [
@@ -75,7 +90,8 @@ export const MAINTENANCE_COMMANDS: readonly Command[] = [
 				name: 'add',
 				usage: '<memberName> [options]',
 				short: 'Adds a member and prints its startup settings',
-				examples: 'quorate ctl member add m4 --join --peer-urls http://10.0.0.4:2380',
+				examples:
+					'quorate ctl member add m4 --peer-urls https://10.0.0.4:2380 --like m1\nquorate ctl member add m4 --join --peer-urls http://10.0.0.4:2380',
 				flags: [
 					...INVITATION_FLAGS,
 					{ name: 'join', type: 'bool', help: 'print a one-time token that the new member uses to fetch its configuration' },
@@ -99,12 +115,9 @@ export const MAINTENANCE_COMMANDS: readonly Command[] = [
 				usage: '<member> [newName] [options]',
 				short: 'Replaces a member with a new machine and waits for completion',
 				long: 'Replaces a member with a new machine and waits for completion. Without --peer-urls, the member is rebuilt from scratch at its current address.',
-				examples: 'quorate ctl member replace m3 m4 --peer-urls http://10.0.0.4:2380\nquorate ctl member replace m3',
-				flags: [
-					...INVITATION_FLAGS,
-					PEER_URLS,
-					{ name: 'wait', type: 'duration', default: '10m', help: 'abort and roll back if the new member makes no progress for this long' },
-				],
+				examples:
+					'quorate ctl member replace m3 m4 --peer-urls https://10.0.0.4:2380 --like m3\nquorate ctl member replace m3 m4 --peer-urls http://10.0.0.4:2380\nquorate ctl member replace m3',
+				flags: [...INVITATION_FLAGS, PEER_URLS],
 				load: async () => (await import('../members/replace.ts')).replace,
 			},
 			{ name: 'remove', usage: MEMBER_ID, short: 'Removes a member', load: async () => (await import('./member.ts')).remove },

@@ -30,9 +30,9 @@ export async function add(context: Context): Promise<void> {
 		const urls = args.filter((arg) => arg.toLowerCase().startsWith('http')).map((arg) => `, did you mean --peer-urls=${arg}`);
 		throw new Failure(EXIT.badArguments, `too many arguments${urls.join('')}`);
 	}
-	if (flags.isOn('join')) {
-		const { addByToken } = await import('../members/add.ts');
-		return addByToken(context, name, peerUrls(context));
+	if (flags.isOn('join') || flags.isGiven('like')) {
+		const { addMachine } = await import('../members/add.ts');
+		return addMachine(context, name, peerUrls(context));
 	}
 	const isReplica = flags.isOn('read-replica');
 	const response = isReplica

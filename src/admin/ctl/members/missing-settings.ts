@@ -1,6 +1,6 @@
 /** Finds settings of the running members that a new member does not receive with its join token. The operator must add these settings by hand. */
 import { FACTS_PATH, type MemberFacts, readFacts } from '../../../services/member-facts/facts.ts';
-import type { Context } from '../command.ts';
+import { allowedPeers } from '../../setup/allowed-peers.ts';
 import { memberPage } from '../extras/member-routes.ts';
 import type { Session } from '../session.ts';
 
@@ -18,14 +18,11 @@ const ADDITIONS: Readonly<Record<string, string>> = {
 	'backup-s3-credentials-file': ', and a copy of that file',
 };
 
-/** Returns one line per missing setting. `addresses` are the client URLs of the running members. */
-export async function findMissingSettings({ session }: Context, addresses: readonly string[], newcomer: Newcomer): Promise<readonly string[]> {
+/** Returns the facts of the members that respond, at the endpoints or at their client URLs `addresses`. */
+export async function gatherFacts(session: Session, addresses: readonly string[]): Promise<readonly MemberFacts[]> {
 	const urls = new Set([...(await session.channel()).endpoints, ...addresses].filter((url) => !url.startsWith('unix')));
 	const results = await Promise.all([...urls].map((url) => factsAt(session, url)));
-	return missingSettingsOf(
-		results.filter((facts) => facts !== null),
-		newcomer,
-	);
+	return results.filter((facts) => facts !== null);
 }
 
 export async function factsAt(session: Session, url: string): Promise<MemberFacts | null> {
@@ -33,10 +30,13 @@ export async function factsAt(session: Session, url: string): Promise<MemberFact
 	return page === null ? null : readFacts(page.text);
 }
 
+/** Returns one line per missing setting. */
 export function missingSettingsOf(members: readonly MemberFacts[], newcomer: Newcomer): readonly string[] {
 	const local = new Map(members.flatMap((facts) => Object.entries(facts.localOptions)));
 	const flags = [...local].map(([name, value]) => `--${name} ${value}${ADDITIONS[name] ?? ''}`);
-	return [...missingCertificates(members, newcomer), ...flags, ...(members.length === 0 ? [UNKNOWN] : [])];
+	const allowed = newcomer.hasCertificate ? [] : new Set(members.flatMap((facts) => allowedPeers(facts)?.flag ?? []));
+	const names = [...allowed].map((flag) => `a peer certificate that the members accept with ${flag}`);
+	return [...missingCertificates(members, newcomer), ...names, ...flags, ...(members.length === 0 ? [UNKNOWN] : [])];
 }
 
 function missingCertificates(members: readonly MemberFacts[], { clientUrls, peerUrls, hasCertificate }: Newcomer): readonly string[] {

@@ -1,6 +1,6 @@
 /**
- * Checks what would prevent a member from joining with a token. Creating the token writes a key, and an active alarm would block that write. The member
- * starts as a learner, and read replicas count permanently toward the limit on learners.
+ * Checks what would prevent a member from joining. An active alarm would block the write of a join token, and the new member would copy a full or
+ * corrupt store. The member starts as a learner, and read replicas count permanently toward the limit on learners.
  */
 
 import { CODES } from '../../../base/error-codes.ts';
@@ -10,8 +10,8 @@ import { EXIT, Failure } from '../command.ts';
 import { memberText } from '../ids.ts';
 import { CLUSTER, MAINTENANCE } from '../methods.ts';
 import type { Session } from '../session.ts';
-import type { Member } from './invitation.ts';
 import { factsAt } from './missing-settings.ts';
+import type { Member } from './new-member.ts';
 
 const { AlarmAction } = pb.AlarmRequest;
 const ALARM_REMEDIES = {
@@ -29,7 +29,7 @@ export async function checkAlarms(session: Session, leaving: Member | null): Pro
 	);
 	if (blocking !== undefined) {
 		const kind = blocking.alarm === pb.AlarmType.CORRUPT ? 'CORRUPT' : 'NOSPACE';
-		const fact = `the ${kind} alarm of member ${memberText(blocking.memberID)} prevents storing a join token`;
+		const fact = `the ${kind} alarm of member ${memberText(blocking.memberID)} is active`;
 		throw new Failure(EXIT.error, `no member was changed: ${fact}; ${ALARM_REMEDIES[kind]}`);
 	}
 	return alarms.length > 0;

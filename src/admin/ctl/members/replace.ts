@@ -1,27 +1,20 @@
 /**
  * The `member replace` command. The new member joins as a learner and catches up. A single membership change then promotes it and removes the old
  * member, so the number of voters never drops. The exception is a new member that reuses the old address: the old member must be removed first.
- * Each step is chosen from the current member list. This covers lost responses. It also supports etcd, where promotion and removal are separate.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCommonUrl } from '../../../base/ip-address.ts';
 import { RpcError } from '../../../clients/library/rpc-error.ts';
 import { untilSignal } from '../../../clients/signals.ts';
 import { shellWord } from '../../../status/shell-word.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { memberText } from '../ids.ts';
-import { CLUSTER, MAINTENANCE } from '../methods.ts';
-import { ProgressBar } from '../progress-bar.ts';
-import { type Session, textOfError } from '../session.ts';
-import { checkInvitation, type Invited, invite, joinLines, type Member } from './invitation.ts';
-import { findMissingSettings } from './missing-settings.ts';
+import { CLUSTER } from '../methods.ts';
+import type { Session } from '../session.ts';
+import { type Handover, prepareHandover } from './handover.ts';
+import { checkNewMember, type Member, type NewMember } from './new-member.ts';
 import { addLearner, checkAlarms, checkLearnerLimit, disarmCorrupt } from './preconditions.ts';
-
-const POLL_MILLISECONDS = 500;
-const PROBE_MILLISECONDS = 2_000;
-/** Errors that may go away on retry. Any other server error ends the command. */
-const TRANSIENT = /in sync with leader|unhealthy cluster|leader changed|no leader|request timed out|too many requests/;
+import { idOf, isTransient, listMembers, PROBE_MILLISECONDS, statusOf, undo, untilPromoted } from './promotion.ts';
 
 interface Plan {
 	readonly old: Member;
@@ -42,19 +35,19 @@ export async function replace(context: Context): Promise<void> {
 		throw new Failure(EXIT.error, `${nameOf(plan.old)} is still running at ${(plan.old.clientURLs ?? []).join(',')}: ${choice}`);
 	}
 	if (plan.learner === null) {
-		await checkInvitation(context, plan.name, plan.peerUrls);
+		checkNewMember(context, plan.name, plan.peerUrls);
 	}
 	if (plan.isRebuilt) {
 		// The old member is removed first, so a rejection of the learner would leave the cluster with one voter fewer.
 		await checkLearnerLimit(session, members);
 	}
 	const stop = untilSignal();
-	const replacement = plan.learner === null ? await addReplacement(context, plan) : { member: plan.learner, invited: null };
+	const replacement = plan.learner === null ? await addReplacement(context, plan, members) : { member: plan.learner, handover: null };
 	try {
-		await untilReplaced(context, { replacement: replacement.member, old: plan.old }, stop);
+		await untilPromoted(context, { learner: replacement.member, old: plan.old }, stop, (line) => out.line(line));
 	} catch (error) {
-		if (plan.learner === null) {
-			await undo(context, replacement);
+		if (replacement.handover !== null) {
+			await undo(context, replacement.member, replacement.handover);
 		}
 		if (plan.isRebuilt) {
 			context.warn(`${nameOf(plan.old)} has already been removed. To try again: ${addCommand(context, plan)}`);
@@ -72,9 +65,10 @@ function addCommand({ flags }: Context, { old, name, peerUrls }: Plan): string {
 		'--peer-urls': peerUrls.join(),
 		'--client-urls': flags.text('client-urls') || (old.clientURLs ?? []).join(),
 		'--pki': flags.text('pki'),
+		'--like': flags.text('like'),
 	};
 	const options = Object.entries(values).filter(([, value]) => value !== '');
-	return ['quorate', 'member', 'add', name, '--join', ...options.flat()].map(shellWord).join(' ');
+	return ['quorate', 'member', 'add', name, ...(flags.text('like') === '' ? ['--join'] : []), ...options.flat()].map(shellWord).join(' ');
 }
 
 /** Always throws. If quorum is lost, replaces the server's generic error with one that lists the reachable voters. */
@@ -122,12 +116,36 @@ function planOf({ args, flags }: Context, members: readonly Member[]): Plan {
 interface Replacement {
 	readonly member: Member;
 	/** Null if the learner already existed. */
-	readonly invited: Invited | null;
+	readonly handover: Handover | null;
 }
 
-async function addReplacement(context: Context, { old, name, peerUrls, isRebuilt }: Plan): Promise<Replacement> {
+async function addReplacement(context: Context, plan: Plan, members: readonly Member[]): Promise<Replacement> {
 	const { session, out } = context;
+	const { old, name, peerUrls, isRebuilt } = plan;
 	const isCorrupt = await checkAlarms(session, isRebuilt ? old : null);
+	const oldUrls = isRebuilt ? (old.clientURLs ?? []) : [];
+	const others = members.filter((member) => !isRebuilt || member !== old);
+	const newMember: NewMember = { name, peerUrls, clientUrls: oldUrls, members: others, becomes: 'learner' };
+	const handover = await prepareHandover(context, newMember);
+	let added: Member | null = null;
+	try {
+		added = await addInPlace(context, plan, isCorrupt);
+		const { lines } = await handover.deliver();
+		if (context.flags.text('client-urls') === '' && oldUrls.length > 0) {
+			// These are not the member's usual URLs if a clone has run in its place.
+			context.warn(`Without --client-urls, the new member gets the client URLs that the old one last published: ${oldUrls.join()}`);
+		}
+		out.lines([`${name} was added as a learner. ${handover.instruction}:`, '', ...lines, '']);
+		out.flush();
+		return { member: added, handover };
+	} catch (error) {
+		await undo(context, added, handover);
+		throw error;
+	}
+}
+
+/** Adds the learner. If it takes over the old member's address, that member is removed first. */
+async function addInPlace({ session, out }: Context, { old, peerUrls, isRebuilt }: Plan, isCorrupt: boolean): Promise<Member> {
 	if (isRebuilt) {
 		await session.call(CLUSTER.remove, { ID: idOf(old) }).catch((error: unknown) => explainRejection(old, error));
 		out.line(`${nameOf(old)} was removed, because the new member takes over its address`);
@@ -136,30 +154,7 @@ async function addReplacement(context: Context, { old, name, peerUrls, isRebuilt
 		await disarmCorrupt(session, old);
 		out.line('Its CORRUPT alarm was disarmed');
 	}
-	const { member, members } = (await addLearner(session, peerUrls).catch((error: unknown) => explainRejection(old, error))).message;
-	const added = member ?? {};
-	try {
-		const invited = await invite(context, {
-			name,
-			peerUrls,
-			clientUrls: isRebuilt ? (old.clientURLs ?? []) : null,
-			members: members ?? [],
-			becomes: 'learner',
-		});
-		const leftOut = await findMissingSettings(context, invited.addresses, invited.newcomer);
-		if (isRebuilt && context.flags.text('client-urls') === '' && (old.clientURLs ?? []).length > 0) {
-			// These are not the member's usual URLs if a clone has run in its place.
-			context.warn(
-				`Without --client-urls, the new member gets the client URLs that the old one last published: ${invited.newcomer.clientUrls.join()}`,
-			);
-		}
-		out.lines([`${name} was added as a learner. Run this on its machine, with quorate installed:`, '', ...joinLines(invited, leftOut), '']);
-		out.flush();
-		return { member: added, invited };
-	} catch (error) {
-		await undo(context, { member: added, invited: null });
-		throw error;
-	}
+	return (await addLearner(session, peerUrls).catch((error: unknown) => explainRejection(old, error))).message.member ?? {};
 }
 
 /** Always throws. If the server rejected the change to protect the quorum, adds an explanation to the error. */
@@ -171,134 +166,8 @@ function explainRejection(old: Member, error: unknown): never {
 	throw error;
 }
 
-interface Pair {
-	readonly replacement: Member;
-	readonly old: Member;
-}
-
-async function untilReplaced(context: Context, { replacement, old }: Pair, stop: AbortSignal): Promise<void> {
-	const { session, out, flags } = context;
-	const timeoutMs = flags.milliseconds('wait');
-	const bar = new ProgressBar((entries) => `${entries} entries`);
-	let lastProgress = '';
-	let hasStarted = false;
-	let deadline = performance.now() + timeoutMs;
-	for (;;) {
-		if (stop.aborted) {
-			throw new Failure(EXIT.error, 'interrupted');
-		}
-		const state = await step(session, { replacement, old });
-		if (state.kind === 'done') {
-			bar.end();
-			return;
-		}
-		const progress = state.kind === 'waiting' ? 'waits' : `${state.applied}`;
-		if (!hasStarted && progress !== 'waits') {
-			hasStarted = true;
-			out.line('The new member has started and is catching up.');
-			out.flush();
-		}
-		if (progress !== lastProgress) {
-			lastProgress = progress;
-			deadline = performance.now() + timeoutMs;
-		}
-		if (state.kind === 'behind') {
-			bar.total = state.total;
-			bar.update(state.applied);
-		}
-		if (performance.now() > deadline) {
-			bar.end();
-			const what = state.kind === 'waiting' ? 'the new member has not started' : `the new member is not catching up (${state.reason})`;
-			throw new Failure(EXIT.error, `${what}; the --wait timeout has expired`);
-		}
-		await sleep(POLL_MILLISECONDS, undefined, { signal: stop }).catch(() => {});
-	}
-}
-
-type State =
-	| { readonly kind: 'done' }
-	| { readonly kind: 'waiting' }
-	| { readonly kind: 'behind'; readonly applied: number; readonly total: number; readonly reason: string };
-
-/** Reads the member list, then promotes the new member or removes the old one, whichever is still pending. */
-async function step(session: Session, { replacement, old }: Pair): Promise<State> {
-	const members = await listMembers(session).catch((error: unknown) => {
-		if (!isTransient(error)) {
-			throw error;
-		}
-		return null;
-	});
-	const same = (member: Member) => (each: Member) => memberText(each.ID) === memberText(member.ID);
-	const now = members?.find(same(replacement));
-	if (members === null || (now?.isLearner && !now.name)) {
-		return { kind: 'waiting' };
-	}
-	if (now === undefined) {
-		throw new Failure(EXIT.error, `the new member (${memberText(replacement.ID)}) was removed by another client`);
-	}
-	const isOldPresent = members.some(same(old));
-	try {
-		if (now.isLearner) {
-			const { message } = await session.call(CLUSTER.promote, { ID: idOf(replacement), ...(isOldPresent ? { replaces: idOf(old) } : {}) });
-			return message.members?.some(same(old)) ? { kind: 'waiting' } : { kind: 'done' };
-		}
-		if (isOldPresent) {
-			await session.call(CLUSTER.remove, { ID: idOf(old) });
-		}
-		return { kind: 'done' };
-	} catch (error) {
-		if (!isTransient(error)) {
-			throw error;
-		}
-		return { kind: 'behind', ...(await progressOf(session, now)), reason: textOfError(error) };
-	}
-}
-
-/** A lost response also counts as transient, because the next member list shows whether the change was applied. */
-function isTransient(error: unknown): boolean {
-	return error instanceof RpcError && (TRANSIENT.test(error.message) || !error.message.startsWith('etcdserver:'));
-}
-
-async function progressOf(session: Session, member: Member): Promise<{ readonly applied: number; readonly total: number }> {
-	const [own, others] = await Promise.all([statusOf(session, member), session.call(MAINTENANCE.status, {}, PROBE_MILLISECONDS).catch(() => null)]);
-	return { applied: Number(own?.raftAppliedIndex ?? 0), total: Number(others?.message.raftIndex ?? 0) };
-}
-
 async function isReachable(session: Session, member: Member): Promise<boolean> {
 	return (await statusOf(session, member)) !== null;
-}
-
-async function statusOf(session: Session, { clientURLs, ID }: Member) {
-	for (const url of clientURLs ?? []) {
-		const status = await session.withMember(url, (member) => member.call(MAINTENANCE.status, {}, PROBE_MILLISECONDS)).catch(() => null);
-		// Check the member ID. When dialed from this machine, an advertised URL such as localhost may reach a different member.
-		if (status !== null && memberText(status.message.header?.member_id) === memberText(ID)) {
-			return status.message;
-		}
-	}
-	return null;
-}
-
-/** Removes the member that this command added, but only if it is still a learner. */
-async function undo({ session, warn }: Context, { member, invited }: Replacement): Promise<void> {
-	try {
-		await invited?.withdraw();
-		const now = (await listMembers(session)).find(({ ID }) => memberText(ID) === memberText(member.ID));
-		if (now?.isLearner) {
-			await session.call(CLUSTER.remove, { ID: idOf(member) });
-			warn(`The new member (${memberText(member.ID)}) was removed.`);
-		}
-	} catch (error) {
-		warn(`Failed to remove the new member; run: quorate member remove ${memberText(member.ID)} (${textOfError(error)})`);
-	}
-}
-
-async function listMembers(session: Session): Promise<readonly Member[]> {
-	return (await session.call(CLUSTER.list, { linearizable: true })).message.members ?? [];
-}
-
-function idOf({ ID }: Member) {
-	return ID ?? null;
 }
 
 function nameOf({ ID, name }: Member): string {

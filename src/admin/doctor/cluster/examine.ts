@@ -10,6 +10,7 @@ import { type Checked, checked, combined, type Diagnosis, type Finding, notCheck
 import { judgeMember, uncheckedMachine } from '../member/rules.ts';
 import { isTooOld, judgeVersions } from '../upgrade/rules.ts';
 import { mergeFindings } from './merge-findings.ts';
+import { protectionNotices } from './protection.ts';
 import { judgeAlerts, MEMBER_DOWN } from './reachability.ts';
 import { awaitReports, type Reports } from './reports.ts';
 import {
@@ -77,7 +78,7 @@ export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
 		...results,
 		checked(facts.flatMap((each) => judgeMember(each, Date.now()))),
 		...facts.map(({ name, machine }) => uncheckedMachine(name, machine)),
-		{ findings: [...judgeSecurity(facts)], unseen: uncheckedSecurity(facts) },
+		{ findings: [...judgeSecurity(facts)], unseen: uncheckedSecurity(facts), notices: [...protectionNotices(facts)] },
 		{ findings: [...judgeDifferences(reports)], unseen: uncheckedOptions(facts) },
 		await compareStores({ state, samples }, new Map(urls), ports.hash),
 	);

@@ -3,7 +3,7 @@
  * --backup-key-file is set, files in the target without that suffix are ignored. The format does not authenticate the sender: anyone with the public
  * key can create a valid file.
  */
-import { Decrypter, Encrypter, identityToRecipient } from 'age-encryption';
+import { Decrypter, Encrypter, generateX25519Identity, identityToRecipient } from 'age-encryption';
 import type { BackupEntry, BackupTarget, Content } from '../target.ts';
 import { reasonWithCause, TargetError } from './error.ts';
 import { readTextFile } from './text-file.ts';
@@ -17,6 +17,11 @@ export function isEncryptedName(name: string): boolean {
 
 export function unencryptedName(name: string): string {
 	return isEncryptedName(name) ? name.slice(0, -ENCRYPTED.length) : name;
+}
+
+/** Returns the text of a key file with one new key. */
+export async function generateKeyFile(): Promise<string> {
+	return `# An age key (https://age-encryption.org/v1). The backups are unreadable without it.\n${await generateX25519Identity()}\n`;
 }
 
 /** Encryption uses the first key in the file. Decryption tries every key. To rotate keys, add the new key at the top. */

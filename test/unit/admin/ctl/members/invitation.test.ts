@@ -18,7 +18,7 @@ async function optionsOf(clientUrl: string, flags: Readonly<Record<string, strin
 		},
 	} as unknown as Context;
 	const members = [{ name: 'm1', peerURLs: ['https://m1.test:2380'], clientURLs: [clientUrl] }];
-	const { token } = await invite(context, { name: 'm4', peerUrls: ['https://m4.test:2380'], clientUrls: null, members, becomes: 'voter' });
+	const { token } = await invite(context, { name: 'm4', peerUrls: ['https://m4.test:2380'], clientUrls: [], members, becomes: 'voter' }, null);
 	const { sealed } = JSON.parse(String(values[0])) as Invitation;
 	return unseal(sealed, readToken(token) as JoinToken)?.options ?? {};
 }
