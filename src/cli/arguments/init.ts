@@ -1,4 +1,5 @@
 /** Parses the command line of `quorate init`. */
+import { isIP } from 'node:net';
 import { isAbsolute, normalize } from 'node:path';
 import { isNetworkUrl, urlHost } from '../../admin/setup/addresses.ts';
 import { SERVICE_DATA_DIRECTORY } from '../../admin/setup/member-folder.ts';
@@ -124,6 +125,11 @@ function brokenRule({ name, host }: Listed, earlier: readonly Listed[]): string 
 	}
 	if (host === '0.0.0.0' || host === '::') {
 		return 'the host must be an address at which the other machines reach this member';
+	}
+	// A member's certificate has only this address, which must be the source of its connections to all others.
+	const otherFamily = earlier.find((other) => isIP(host) !== 0 && isIP(other.host) !== 0 && isIP(other.host) !== isIP(host));
+	if (otherFamily !== undefined) {
+		return `the addresses must be all IPv4 or all IPv6, but ${otherFamily.argument} is also listed`;
 	}
 	const same = earlier.find((other) => other.name.toLowerCase() === name.toLowerCase() || other.host === host);
 	return same === undefined ? null : `each member needs its own name and host, but ${same.argument} is also listed`;

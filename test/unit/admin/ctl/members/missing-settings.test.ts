@@ -28,3 +28,8 @@ test('ctl: missing settings: a missing certificate and a URL without TLS are lis
 test('ctl: missing settings: unknown settings are reported if no member responds', () => {
 	assert.match(missingSettingsOf([], SECURE).join(), /could not read the other members' settings/);
 });
+
+test('ctl: missing settings: without --pki, the names that the peers accept are listed', () => {
+	const lines = missingSettingsOf([member({ options: { 'peer-cert-allowed-cn': 'm1,m2' } })], { ...SECURE, hasCertificate: false });
+	assert.equal(lines.at(-1), 'a peer certificate that the members accept with --peer-cert-allowed-cn=m1,m2');
+});
