@@ -11,10 +11,11 @@ import { test } from 'node:test';
 import { generateX25519Identity } from 'age-encryption';
 import { REGION, startBucketServer } from '../support/backups/bucket-server.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
+import { importLatest } from '../support/manual/flag-commands.ts';
 import { as, on, Page, runOnMachines } from '../support/manual/page-machines.ts';
 
 const cluster = new Page('cluster.md');
-const recovery = new Page('recovery.md');
+const tokens = new Page('join-tokens.md');
 const bucket = await startBucketServer(['backups']);
 const keyFile = join(makeTempDirectory('key'), 'backup.key');
 writeFileSync(keyFile, `${await generateX25519Identity()}\n`, { mode: 0o600 });
@@ -33,12 +34,11 @@ const withOthers = (command: string, others: string): string => command.replace(
 for (const { title, target, more: extraFlags } of CASES) {
 	test(`clients: the page on recovery: a founding member and a joined member are restored from ${title}, with identical data`, async () => {
 		const flags = `--backup-target ${target} ${extraFlags}`;
-		const latest = recovery.inline('quorate import latest').replace('--backup-target ...', flags);
-		const restore = withOthers(recovery.block('quorate import FILE'), ',m4=http://10.0.0.4:2380').replace('quorate import FILE', latest);
+		const restore = withOthers(importLatest(), ',m4=http://10.0.0.4:2380').replace(/--backup-target \S+/, flags);
 		const { stdout, transcript: diagnostics } = await runOnMachines([
 			`start 1 ${as(1, withOthers(cluster.block('--name m1'), ''))} ${flags}`,
 			'export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379; ready 1',
-			`${cluster.block('member add m4 --join')} | tee add.txt`,
+			`${tokens.block('member add m4 --join')} | tee add.txt`,
 			on(4, 'start 4 $(printed add.txt) --data-dir /var/lib/quorate'),
 			'eventually has_voters 2; write_leased; write first; same_data 4',
 			'etcdctl move-leader $(etcdctl member list | grep ", m4," | cut -d, -f1)',
@@ -46,7 +46,7 @@ for (const { title, target, more: extraFlags } of CASES) {
 			'stop 1 4; for n in 1 4; do mv m$n/quorate m$n/quorate.old; done',
 			as(1, restore),
 			as(4, restore),
-			on(4, cluster.block('joined.json')),
+			on(4, tokens.block('joined.json')),
 			'usual 1 4; ready 1 4; same_data 1 4; has_voters 2',
 		]);
 		assert.equal(stdout.includes(`  * --backup-key-file ${keyFile}, and a copy of that file\n`), extraFlags.includes(keyFile), diagnostics);

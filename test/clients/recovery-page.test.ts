@@ -10,6 +10,7 @@ import { as, on, Page, runOnMachines } from '../support/manual/page-machines.ts'
 
 const ALTER_STORE = new URL('../support/storage/alter-store.ts', import.meta.url).href;
 const cluster = new Page('cluster.md');
+const tokens = new Page('join-tokens.md');
 const recovery = new Page('recovery.md');
 
 const BOOTSTRAP = [
@@ -32,7 +33,7 @@ const NOSPACE = [
 	'fill() { head -c 250000 /dev/urandom | base64 | etcdctl put big || true; etcdctl alarm list | grep NOSPACE; }',
 	'eventually fill',
 	// A member command that cannot store its join token must change nothing.
-	`if ${cluster.block('member add m4 --join')} 2>&1; then false; fi`,
+	`if ${tokens.block('member add m4 --join')} 2>&1; then false; fi`,
 	'[ "$(etcdctl member list | wc -l)" = 3 ]',
 	on(1, recovery.block('etcdctl compaction')),
 	'no_alarm() { [ -z "$(etcdctl alarm list)" ]; }',
@@ -73,7 +74,7 @@ const CORRUPT = [...corrupt(3), 'stop 3; mv m3/quorate m3/quorate.damaged', ...R
 
 /** Two of four members survive, and m2 lags behind. The steps that `recover` prints are run verbatim. */
 const LOST_MAJORITY = [
-	`${cluster.block('member add m4 --join')} > add.txt`,
+	`${tokens.block('member add m4 --join')} > add.txt`,
 	on(4, 'start 4 $(printed add.txt) --data-dir /var/lib/quorate'),
 	'eventually has_voters 4',
 	'stop 2; ready 1; write last; stop 1 3 4; rm -r m3/quorate m4/quorate',

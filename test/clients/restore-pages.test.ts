@@ -13,11 +13,12 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { readCoverage } from '../../src/services/backups/pitr/archiver-record.ts';
 import { createTarget } from '../../src/services/backups/targets/open.ts';
-import { BACKUPS, BackupSite, BUCKET, DIRECTORY, MACHINES, Page, SPARE, WITHIN_MS } from '../support/backups/backup-site.ts';
+import { BACKUPS, BackupSite, BUCKET, DIRECTORY, KEY_FILE, MACHINES, Page, SPARE, WITHIN_MS } from '../support/backups/backup-site.ts';
 import { startBucketServer } from '../support/backups/bucket-server.ts';
 import { KvClient } from '../support/clients/kv-client.ts';
 import { eventually } from '../support/eventually.ts';
 import { isFullForm } from '../support/full-form.ts';
+import { importLatest, importPoint } from '../support/manual/flag-commands.ts';
 import { type Member, PLACEMENT_ENVIRONMENT, startMember } from '../support/members/member.ts';
 import type { ServerProcess } from '../support/processes/server-process.ts';
 
@@ -32,7 +33,9 @@ const LARGE_PREFIX = isFullForm ? '/app/large' : '/large';
 const CONFIG_FILE_MACHINE = 2;
 const SETTINGS = { 'bcrypt-cost': '4', placement: PLACEMENT_ENVIRONMENT['QUORATE_PLACEMENT'] ?? 'own' };
 const READY = /ready to serve client requests/;
-const KEY_FILE = '/etc/quorate/backup.key';
+const CONFIG_FILE = '/etc/quorate/quorate.yml';
+const WITH_BACKUPS = `quorate --name m1 --data-dir /var/lib/quorate --backup-target ${DIRECTORY}`;
+const WITH_ARCHIVE = `${WITH_BACKUPS} --backup-log-interval 10s`;
 const PRINTED_TIME = '2026-12-24T03:00:04Z';
 /** The archive's timestamp for a write can be slightly later than the response to the client. */
 const ARCHIVE_DELAY_MS = 1_000;
@@ -67,10 +70,10 @@ class Operator {
 	async setUp(values: number): Promise<void> {
 		const site = this.#site;
 		if (site.options.isEncrypted) {
-			await site.run(1, BACKUPS.block('age-keygen -o /etc'));
+			await site.run(1, BACKUPS.inline('age-keygen -o /etc'));
 			this.#copyToAll((machine) => site.on(machine, KEY_FILE));
 		}
-		await this.#startAll(BACKUPS.block('--backup-target'));
+		await this.#startAll(WITH_BACKUPS);
 		const client = new KvClient(site.clientUrl(1));
 		for (let i = 0; i < values; i++) {
 			await client.put(`${LARGE_PREFIX}/${i}`, randomBytes((MIB * 3) / 4).toString('base64'), WITHIN_MS);
@@ -126,14 +129,15 @@ class Operator {
 		await this.#makeMistake();
 		await this.#stopAll();
 		assert.match(await site.run(CONFIG_FILE_MACHINE, BACKUPS.inline('backup list --config-file')), /^snapshots\//);
-		const target = site.options.bucket === null ? DIRECTORY : 's3://';
-		const withFlags = site.adapted(BACKUPS.block(`import latest --backup-target ${target}`));
-		const withFile = BACKUPS.inline('import latest --config-file');
+		const withFlags = site.adapted(importLatest());
+		const withFile = BACKUPS.block('import latest --config-file')
+			.replaceAll('https:', 'http:')
+			.replace(/\nchown .*/, '');
 		// Without the bump, the hash of the whole history can be compared. The point-in-time recovery uses the default.
 		const commandOf = (machine: number): string => `${machine === CONFIG_FILE_MACHINE ? withFile : withFlags} --bump-revision 0`;
 		const printed = await Promise.all(MACHINES.map((machine) => site.run(machine, commandOf(machine))));
 		assert.equal(new Set(printed.map((text) => /snapshots\/\S+/.exec(text)?.[0] ?? assert.fail(text))).size, 1);
-		await this.#startAll(BACKUPS.block('--backup-log-interval'));
+		await this.#startAll(WITH_ARCHIVE);
 		await this.#expect(expected);
 	}
 
@@ -141,10 +145,10 @@ class Operator {
 	async rotateKey(): Promise<void> {
 		const site = this.#site;
 		await this.#waitForArchive(KEY_FILE);
-		await site.run(1, BACKUPS.block('age-keygen -o new.key'));
+		await site.run(1, BACKUPS.inline('age-keygen -o new.key'));
 		this.#copyToAll((machine) => join(site.home(machine), 'new.key'));
-		for (const step of ['cat new.key >>', 'cp -p']) {
-			await Promise.all([...MACHINES, SPARE].map((machine) => site.run(machine, BACKUPS.block(step))));
+		for (const step of [BACKUPS.inline('cat new.key >>'), BACKUPS.block('cp -p')]) {
+			await Promise.all([...MACHINES, SPARE].map((machine) => site.run(machine, step)));
 		}
 		await this.#waitForArchive(join(site.home(1), 'new.key'));
 	}
@@ -160,11 +164,11 @@ class Operator {
 		await this.#waitForArchive(keyFile);
 		await this.#inspectCopy(time, expected);
 		await this.#stopAll();
-		const command = site.adapted(BACKUPS.block(`--at ${PRINTED_TIME} --name m1`)).replace(PRINTED_TIME, time);
+		const command = site.adapted(importPoint()).replace(PRINTED_TIME, time);
 		for (const printed of await Promise.all(MACHINES.map((machine) => site.run(machine, command)))) {
 			assert.ok(expected.includes(`"Hash" : ${/machines: (\d+)/.exec(printed)?.[1]}\n`), printed);
 		}
-		await this.#startAll(BACKUPS.block('--backup-log-interval'));
+		await this.#startAll(WITH_ARCHIVE);
 		// The bump raises the revision, and its compaction changes the hash.
 		const hash = /"Hash" : \d+/.exec(await site.run(1, SHOW_STATE))?.[0] ?? '';
 		const bumped = expected.replace(/(?<="Revision" : )\d+/, (revision) => String(Number(revision) + 1_000_000_000));
@@ -262,13 +266,13 @@ class Operator {
 		const logInterval = /--backup-log-interval (\S+)/.exec(printed)?.[1];
 		const lines = [
 			new Page('operations.md').block('name: m1'),
-			site.options.bucket === null ? `backup-target: ${DIRECTORY}` : BACKUPS.block('backup-target:'),
+			site.options.bucket === null ? `backup-target: ${DIRECTORY}` : BACKUPS.block('backup-target: s3:'),
 			...(site.options.isEncrypted ? [`backup-key-file: ${KEY_FILE}`] : []),
 			...(logInterval === undefined ? [] : [`backup-log-interval: ${logInterval}`]),
 			...settings.map(([name, value]) => `${name}: ${value}`),
 		];
-		writeFileSync(site.on(CONFIG_FILE_MACHINE, '/etc/quorate.yml'), site.on(CONFIG_FILE_MACHINE, lines.join('\n')));
-		const command = (machine: number): string => (machine === CONFIG_FILE_MACHINE ? 'quorate --config-file /etc/quorate.yml' : withFlags);
+		writeFileSync(site.on(CONFIG_FILE_MACHINE, CONFIG_FILE), site.on(CONFIG_FILE_MACHINE, lines.join('\n')));
+		const command = (machine: number): string => (machine === CONFIG_FILE_MACHINE ? `quorate --config-file ${CONFIG_FILE}` : withFlags);
 		this.#members = await Promise.all(MACHINES.map((machine) => site.start(machine, command(machine), READY)));
 	}
 

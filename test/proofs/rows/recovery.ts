@@ -12,6 +12,14 @@ export const RECOVERY: ProveGroup = {
 			environment: { QUORATE_DIST: '1' },
 			release: { minutes: 35, environment: { DRILL_MINUTES: '30' } },
 		},
+		'new-cluster': {
+			shows:
+				'following docs/how-to/cluster.md with the installed package, three machines with systemd form a cluster with TLS, users and backups that doctor accepts; with clients running, a rolling change, a replacement and a restore follow; also with IPv6 and host names. Needs root, systemd and cgroup v2',
+			files: ['test/proofs/new-cluster/page.test.ts'],
+			environment: {},
+			programs: [{ program: 'systemctl', arguments: ['--version'], package: 'systemd' }],
+			release: { minutes: 4 },
+		},
 		backups: {
 			shows:
 				'a backup every minute for an hour under load, with a member killed every five minutes and the target temporarily full or unreachable: every backup restores, and every gap of more than two intervals is reported; measures the p99 of puts during a backup',

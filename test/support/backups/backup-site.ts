@@ -8,6 +8,7 @@ import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { BackupTargetSettings } from '../../../src/config/settings/backups.ts';
 import { makeTempDirectory } from '../cleanup.ts';
+import { asFlags } from '../manual/flag-commands.ts';
 import { blockWith } from '../manual/shell-pages.ts';
 import { quorateCommand } from '../members/member.ts';
 import { freePorts } from '../network/free-ports.ts';
@@ -29,6 +30,7 @@ export const MACHINES = [1, 2, 3] as const;
 export const SPARE = 4;
 export const BUCKET = 'my-backups';
 export const DIRECTORY = '/mnt/backups/quorate';
+export const KEY_FILE = '/etc/quorate/backup.key';
 /** Backups can take minutes on a busy machine. */
 export const WITHIN_MS = 600_000;
 /** Longer timeouts for busy machines. They must be flags, because etcdctl 3.4 starts a command's timeout before it reads its environment. */
@@ -124,9 +126,9 @@ export class BackupSite {
 
 	/** Adapts a command that is printed for an unencrypted directory target to this site's target, as the page instructs. */
 	adapted(printed: string): string {
-		const [bucketFlags = ''] = /s3:\/\/[\s\S]*\/etc\/quorate\/s3/.exec(BACKUPS.block('--backup-target s3://')) ?? [];
+		const bucketFlags = asFlags(BACKUPS.block('backup-target: s3:')).replace('--backup-target ', '');
 		const command = this.options.bucket === null ? printed : printed.replace(DIRECTORY, bucketFlags);
-		return this.options.isEncrypted ? `${command} ${BACKUPS.inline('--backup-key-file /')}` : command;
+		return this.options.isEncrypted ? `${command} --backup-key-file ${KEY_FILE}` : command;
 	}
 
 	attempt(machine: number, printed: string): Promise<RunResult> {

@@ -3,7 +3,6 @@
  * namespace, in a fresh clone with `quorate` installed. test/fresh-clone runs the install commands itself.
  */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { scriptOfClusterPage } from './cluster-page.ts';
 import { stepsOf } from './page-steps.ts';
 
@@ -14,7 +13,6 @@ const PAGES = [
 	'docs/reference/api-v2.md',
 	'docs/tutorial/classic-guide.md',
 ];
-const CLUSTER_PAGE = new URL('../../../docs/how-to/cluster.md', import.meta.url);
 const INSTALLED = ['npm install', 'npm install -g .', 'npm install && npm start', 'npm install && npm test'];
 
 /** `readme` is the README's text. A code block without a language is never executed, so it may contain only known install commands. */
@@ -31,5 +29,5 @@ export function scriptOfReadme(readme: string): string {
 ip link set lo up
 node_modules/.bin/node test/support/manual/follow-here.ts ${PAGES.join(' ')}
 echo '== step ${PAGES.length + 1}: docs/how-to/cluster.md'
-${scriptOfClusterPage(readFileSync(CLUSTER_PAGE, 'utf8'))}`;
+${scriptOfClusterPage()}`;
 }
