@@ -3,6 +3,7 @@
 # systemd sees only the units in /etc/systemd/system, and can change neither the kernel's settings nor its devices.
 set -e
 mkdir -p "$1/etc" "$1/work" "$1/root" "$1/var/lib" "$1/var/cache" "$1/var/log" "$1/var/tmp" "$1/dev/shm" "$1/dev/pts"
+cp /etc/hosts "$1/etc"
 mount -t overlay overlay -o "lowerdir=/etc,upperdir=$1/etc,workdir=$1/work" /etc
 mount -t tmpfs tmpfs /etc/systemd/system
 for target in sysinit basic multi-user network-online; do

@@ -228,7 +228,8 @@ for (const network of NETWORKS) {
 			await application.expect([...kept, ...(await application.progress()).slice(-1)]);
 			assert.equal(await application.client.get('/app/mistake'), null);
 			assert.match(await operator.run('quorate ctl auth status'), /^Authentication Status: true/);
-			assert.match(await operator.on(4, 'find /mnt/backups/quorate/snapshots -type f -name "*.db*"'), /^(.*\.db\.age\n)+$/);
+			await operator.run(BACKUPS.inline('backup now'));
+			assert.match(await operator.on(4, 'find /mnt/backups/quorate/snapshots -type f -name "2*.db" -o -name "2*.db.age"'), /^(.*\.db\.age\n)+$/);
 			assert.match(await joinWith(operator, CLUSTER.block('member add m5'), () => operator.setUp(5)), /m5 \(\w+\) is now a voter/);
 			await operator.untilAccepted('after the restore and a new member', [...LOAD, ...RESTARTS]);
 		} catch (error) {

@@ -14,7 +14,7 @@ export const RECOVERY: ProveGroup = {
 		},
 		'new-cluster': {
 			shows:
-				'following docs/how-to/cluster.md with the installed package, three machines with systemd form a cluster with TLS, users and backups that doctor accepts; with clients running, a rolling change, a replacement and a restore follow; also with IPv6 and host names. Needs root, systemd and cgroup v2',
+				'following docs/how-to/cluster.md with the installed package, three machines with systemd form a cluster with TLS, users and backups that doctor accepts; with clients running, a rolling change, a replacement, a rebuild, a restore and an addition follow; also with IPv6 and host names. Needs root, systemd and cgroup v2',
 			files: ['test/proofs/new-cluster/page.test.ts'],
 			environment: {},
 			programs: [{ program: 'systemctl', arguments: ['--version'], package: 'systemd' }],
