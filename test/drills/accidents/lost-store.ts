@@ -1,5 +1,5 @@
 /** All members lose their disks, and are started again with their usual flags. They must not found an empty cluster beside the backups. */
-import { page } from '../site/manual.ts';
+import { importLatest } from '../../support/manual/flag-commands.ts';
 import { backUpNow } from '../tasks/backup.ts';
 import { moveAside } from '../tasks/directories.ts';
 import { restoreAll } from '../tasks/restore.ts';
@@ -29,7 +29,7 @@ export const accident = {
 		for (const { service } of site.members) {
 			service.explainedCodes.delete(MEMBER_KNOWN);
 		}
-		await restoreAll(drill, page('backups.md').block('import latest').replace('latest', name), revision);
+		await restoreAll(drill, importLatest().replace('latest', name), revision);
 		return true;
 	},
 };
