@@ -7,6 +7,6 @@ export const procedure = {
 	restarts: 1,
 	async run(drill) {
 		const newcomer = drill.site.newServer();
-		await joinWith(drill, forNewcomer(page('cluster.md').block('member add m4 --join'), newcomer), newcomer);
+		await joinWith(drill, forNewcomer(page('join-tokens.md').block('member add m4 --join'), newcomer), newcomer);
 	},
 };
