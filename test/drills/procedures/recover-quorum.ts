@@ -47,7 +47,7 @@ export const procedure = {
 		await operator.untilServing(site.members);
 		while (site.members.length < 3) {
 			const newcomer = site.newServer();
-			await joinWith(drill, forNewcomer(page('cluster.md').block('member add m4 --join'), newcomer), newcomer);
+			await joinWith(drill, forNewcomer(page('join-tokens.md').block('member add m4 --join'), newcomer), newcomer);
 		}
 	},
 };
