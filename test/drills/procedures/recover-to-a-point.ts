@@ -1,5 +1,7 @@
 /** Undoes the deletion of a key with a point-in-time recovery. */
+
 import assert from 'node:assert/strict';
+import { importPoint } from '../../support/manual/flag-commands.ts';
 import { commandsOf, page } from '../site/manual.ts';
 import { restoreAll } from '../tasks/restore.ts';
 
@@ -21,7 +23,7 @@ export const procedure = {
 		const toRevision = (printed: string): string => printed.replace(/--at \S+/, `--at-revision ${revision}`);
 		// This fails until the revision has been archived.
 		await operator.run(`rm -rf then.quorate; ${toRevision(commandsOf(backups.block('then.quorate'))[0])}`);
-		await restoreAll(drill, toRevision(backups.block('--at 2')), revision, [backups.inline('v2-*')]);
+		await restoreAll(drill, toRevision(importPoint()), revision, [backups.inline('v2-*')]);
 		assert.deepEqual(await operator.until('a read', async () => [await client.get('/app/color')]), ['blue']);
 	},
 };
