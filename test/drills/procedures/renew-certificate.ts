@@ -20,7 +20,7 @@ export const procedure = {
 		assert.notEqual(serialOf(), former);
 		await (server.joinCommand === null
 			? installCertificates(drill, server)
-			: copyToJoined(drill, server, page('cluster.md', 'Members that joined with a token').block('member.crt')));
+			: copyToJoined(drill, server, page('join-tokens.md').block('member.crt')));
 		await operator.until('the new certificate', async () => {
 			const socket = connect({ host: server.machine.network.address, port: 2379, ...site.tlsOf('root') });
 			await once(socket, 'secureConnect');
