@@ -16,7 +16,7 @@ export const procedure = {
 		}
 		await joinWith(
 			drill,
-			forNewcomer(page('cluster.md').block('member replace m3 m4'), newcomer).replace('replace m3', `replace ${old.name}`),
+			forNewcomer(page('join-tokens.md').block('member replace m3 m4'), newcomer).replace('replace m3', `replace ${old.name}`),
 			newcomer,
 		);
 		await site.retire(old);
