@@ -1,5 +1,5 @@
 /** Makes a backup, and restores the cluster from the latest one. */
-import { page } from '../site/manual.ts';
+import { importLatest } from '../../support/manual/flag-commands.ts';
 import { backUpNow } from '../tasks/backup.ts';
 import { restoreAll } from '../tasks/restore.ts';
 
@@ -11,6 +11,6 @@ export const procedure = {
 	async run(drill) {
 		const { revision } = drill.clients.ledger;
 		const name = await backUpNow(drill);
-		await restoreAll(drill, page('backups.md').block('import latest').replace('latest', name), revision);
+		await restoreAll(drill, importLatest().replace('latest', name), revision);
 	},
 };
