@@ -16,9 +16,7 @@ export const procedure = {
 			alreadyDone: /already revoked/,
 		});
 		for (const server of site.members) {
-			await (server.joinCommand === null
-				? installCertificates(drill, server)
-				: copyToJoined(drill, server, page('cluster.md', 'Members that joined with a token').block('crl.pem')));
+			await (server.joinCommand === null ? installCertificates(drill, server) : copyToJoined(drill, server, page('join-tokens.md').block('crl.pem')));
 		}
 		clients.barred.push('former');
 		await Promise.all(site.members.map(({ clientUrl }) => clients.checkBarred(clientUrl)));
