@@ -1,5 +1,7 @@
 /** A machine with a member on it: the member's configuration, its service, and a client for the drill's own checks. */
+
 import type { KvClient } from '../../support/clients/kv-client.ts';
+import { asFlags, startCommand } from '../../support/manual/flag-commands.ts';
 import type { Release } from '../../support/members/releases.ts';
 import type { Machine } from './machine.ts';
 import { commandsOf, page } from './manual.ts';
@@ -47,12 +49,16 @@ export class Server {
 
 	get command(): string {
 		const { isSecure, placement } = this.#site.shape;
-		const [printed] = commandsOf(page('cluster.md').block(isSecure ? '--peer-cert-file' : '--name m1'));
+		const [printed] = commandsOf(startCommand(isSecure));
 		const founder = this.adapt(printed).replace(/--initial-cluster \S+/, this.clusterFlags);
 		if (this.program === 'etcd') {
 			return founder.replace('quorate', 'etcd').replace(TUNING, '');
 		}
-		const [backups] = /--backup-target.*/.exec(page('backups.md').block('--backup-log-interval'));
+		const backups = asFlags(
+			page('backups.md')
+				.block('backup-log-interval:')
+				.replace(/^backup-key-file.*\n/m, ''),
+		);
 		return [
 			this.joinCommand === null ? founder : `${this.joinCommand} --data-dir ${this.dataDir}`,
 			`--placement ${placement} --quota-backend-bytes ${this.#site.quotaBytes}`,
