@@ -32,7 +32,7 @@ export async function restoreAll(drill: Drill, printed: string, revision: number
 			await operator.changeFiles(server, server.adapt(command));
 		}
 		if (server.joinCommand !== null) {
-			await operator.changeFiles(server, server.adapt(page('cluster.md', 'Members that joined with a token').block('joined.json')));
+			await operator.changeFiles(server, server.adapt(page('join-tokens.md').block('joined.json')));
 		}
 		await operator.changeFiles(server, `${server.adapt(recovery.inline('chown -R'))}; rm -r ${server.dataDir}.old`);
 	}
