@@ -70,8 +70,7 @@ export function helpText(program: ServerName = 'quorate', { isComplete = true } 
                                         (manage certificates: see quorate pki --help)
        quorate check latency [flags]    (measure RTT and fsync: see quorate check latency --help)
        quorate etcd | etcdctl | etcdutl (behave as that program: see quorate etcdutl --help)
-       quorate test-cluster [-- COMMAND]
-                                        (run a temporary cluster: see quorate test-cluster --help)
+       quorate test-cluster [flags]     (run a temporary cluster: see quorate test-cluster --help)
        quorate help [COMMAND]           (print this text, or the help of a command)
        quorate version                  (print the version)
 
