@@ -6,7 +6,6 @@ export interface TailRow {
 	readonly key: string;
 	readonly keyBytes: number;
 	readonly revision: number;
-	readonly version: number;
 	/** Truncated and encoded like the key. A deletion has no value. */
 	readonly value: string;
 	readonly valueBytes: number;
@@ -15,11 +14,9 @@ export interface TailRow {
 export interface TailBatch {
 	/** In revision order. */
 	readonly rows: readonly TailRow[];
-	/** Number of changes omitted before these rows. */
-	readonly leftOut: number;
-	/** The revision from which a client can resume. Every change up to it has been sent or reported as omitted. 0 if not known yet. */
+	/** The revision from which a client can resume. Every change up to it has been sent or reported as a gap. 0 if not known yet. */
 	readonly revision: number;
-	/** True if an unknown number of changes before these rows were skipped, because there were too many or they were compacted. */
+	/** True if an unknown number of changes were skipped, because there were too many or they were compacted. */
 	readonly hasGap: boolean;
 	/** Why the stream has ended, or empty if it continues. */
 	readonly problem: string;

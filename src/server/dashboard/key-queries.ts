@@ -1,183 +1,147 @@
 /**
- * Read-only queries for the dashboard's key browser: one level of the v3 key tree, folder totals, search, and the versions of a key. Each query reads
- * a bounded amount of this member's store.
+ * Read-only queries for the dashboard's key browser: one level of the v3 key tree, search, totals, and the versions of a key. Each query reads a
+ * bounded amount of this member's store.
  */
-import { compareBytes, concatBytes, copyBytes, idToHex } from '../../base/bytes.ts';
+import { copyBytes, idToHex, MEBIBYTE } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
-import type { KeyHistory, KeyListing, KeyRow, KeySearch, KeyTotals } from '../../protocol/interfaces/dashboard-state.ts';
+import type { KeyHistory, KeyListing, KeyTotal, KeyVersion, ListedRow } from '../../protocol/interfaces/key-browser.ts';
+import { liveBytes } from '../../state/mvcc/key-observer.ts';
 import { endOfPrefix } from '../../state/mvcc/key-range.ts';
 import { LATEST } from '../../state/mvcc/latest-tree.ts';
 import { rangeOf } from '../../state/mvcc/operations.ts';
 import { readRange } from '../../state/mvcc/range.ts';
-import { readBodyAt } from '../../state/mvcc/range-reader.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
-import { decodeKeyValue, type KeyValue } from '../../state/mvcc/stored-key-value.ts';
+import { decodeKeyValue } from '../../state/mvcc/stored-key-value.ts';
+import { type FolderTotal, listFolders } from '../../state/usage/folder-totals.ts';
+import { isMatch, type ListRequest, ROWS_MAX, SCANNED_MAX, toBase64 } from './key-requests.ts';
 
-const ROWS_MAX = 200;
-/** The maximum number of keys and tombstones that one request scans. A scan of this size takes a few milliseconds. */
-const SCANNED_MAX = 5_000;
-/** Replaces SCANNED_MAX for folder totals, which must also read each key's value. */
-const TOTALED_MAX = 1_000;
-/** The maximum number of nested folders that `listKeys` opens automatically. */
-const LEVELS_MAX = 64;
+/** The maximum number of nested folders that `branchingPrefix` skips. */
+const LEVELS_MAX = 16;
 const VERSIONS_MAX = 50;
-/** Values larger than this are omitted from the response, which reports only their size. */
-const VALUE_BYTES_MAX = 64 * 1_024;
-/** The maximum total size of the values in one key's history. */
-const VALUES_BYTES_MAX = 2 ** 20;
+/** A history ends once its values exceed this size, but not before it has the two versions that a difference needs. */
+const VALUES_BYTES_MAX = MEBIBYTE;
+const VERSIONS_MIN = 2;
 const SEPARATOR = 0x2f;
 const ZERO = new Uint8Array(1);
 
-/** Lists the keys and folders under `prefix`, up to the next slash, resuming at `after`. A folder that is the only entry is opened automatically. */
-export function listKeys(view: ReadView, prefix: Uint8Array, after: Uint8Array | null): KeyListing {
-	let listing = listLevel(view, prefix, after);
-	for (let level = 0; after === null && level < LEVELS_MAX; level++) {
-		const { folders, keys, next } = listing;
-		const [only] = folders;
-		if (only === undefined || folders.length + keys.length > 1 || next !== null) {
-			break;
-		}
-		listing = listLevel(view, new Uint8Array(Buffer.from(only.prefix, 'base64')), null);
-	}
-	return listing;
+/** How the keys under a prefix are counted: from the store's counters if they cover the prefix, and otherwise by a scan. */
+export interface Counting {
+	readonly counterOf: (prefix: Uint8Array) => FolderTotal | null;
+	readonly scannedMax: number;
 }
 
-function listLevel(view: ReadView, prefix: Uint8Array, after: Uint8Array | null): KeyListing {
-	const folders: { readonly prefix: string }[] = [];
-	const keys: KeyRow[] = [];
-	const hi = endOfPrefix(prefix);
-	let lo: Uint8Array | null = startOf({ prefix, after });
-	let passed = 0;
-	while (lo !== null && passed < SCANNED_MAX && folders.length + keys.length < ROWS_MAX) {
-		let next: Uint8Array | null = null;
-		LATEST.scan(view, { lo, hi, single: false }, (found, record) => {
-			passed += 1;
-			const key = copyBytes(found);
-			next = concatBytes([key, ZERO]);
-			const slash = record.tombstone ? -1 : key.indexOf(SEPARATOR, prefix.length);
-			if (slash !== -1 && slash < key.length - 1) {
-				const folder = key.subarray(0, slash + 1);
-				folders.push({ prefix: toBase64(folder) });
-				next = endOfPrefix(folder);
+export function countingWith(folders: readonly FolderTotal[], scannedMax: number): Counting {
+	const byPrefix = new Map(folders.map((folder) => [toBase64(folder.prefix), folder]));
+	// A leading slash and a partial name have no counter of their own, but may be a sum of counters.
+	const isFolder = (prefix: Uint8Array): boolean => prefix.length > 1 && prefix.at(-1) === SEPARATOR;
+	return { scannedMax, counterOf: (prefix) => (isFolder(prefix) ? byPrefix.get(toBase64(prefix)) : listFolders(folders, prefix, 1)?.[0]) ?? null };
+}
+
+/** Lists the keys and folders up to the next slash after the prefix. A search lists the matching keys of all levels instead. */
+export function listKeys(view: ReadView, request: ListRequest, counting: Counting): Pick<KeyListing, 'rows' | 'next'> {
+	const { prefix, find, hi } = request;
+	const rows: ListedRow[] = [];
+	let scanned = 0;
+	let next: string | null = null;
+	for (let lo: Uint8Array | null = request.lo; lo !== null; ) {
+		let folder = null as Uint8Array | null;
+		LATEST.scan(view, { lo: lo.length === 0 ? ZERO : lo, hi, single: false }, (key, record) => {
+			if (scanned >= SCANNED_MAX || rows.length >= ROWS_MAX) {
+				next = toBase64(key);
 				return false;
 			}
-			if (!record.tombstone) {
-				keys.push({ ...toRow(decodeKeyValue(readBodyAt(view, record.main, record.sub)), 0), value: null });
+			scanned += 1;
+			if (record.tombstone || !isMatch(request, key)) {
+				return true;
 			}
-			return passed < SCANNED_MAX && folders.length + keys.length < ROWS_MAX;
+			folder = find.length === 0 ? folderOf(key, prefix.length) : null;
+			if (folder === null) {
+				const valueBytes = liveBytes(view, key, record) - key.length;
+				rows.push({ kind: 'key', key: toBase64(key), modRevision: record.main, valueBytes, isExpiring: record.lease !== 0n });
+			}
+			return folder === null;
 		});
-		lo = next;
-	}
-	return { revision: readStoreState(view).revision, prefix: toBase64(prefix), folders, keys, next: lo === null ? null : toBase64(lo) };
-}
-
-/** Counts the keys under `prefix` and their bytes, resuming at `after`. */
-export function totalKeys(view: ReadView, prefix: Uint8Array, after: Uint8Array | null): KeyTotals {
-	let bytes = 0;
-	const { passed, next } = scanKeys(view, { prefix, after, scannedMax: TOTALED_MAX }, (key, row) => {
-		bytes += key.length + row.value.length;
-		return true;
-	});
-	return { keys: passed, bytes, next };
-}
-
-/** Finds the keys under `prefix` that contain `text` after the prefix. */
-export function searchKeys(view: ReadView, { prefix, after, text }: KeyRange & { readonly text: Uint8Array }): KeySearch {
-	const wanted = Buffer.from(text);
-	const keys: KeyRow[] = [];
-	const isFound = (key: Uint8Array): boolean => Buffer.from(key.buffer, key.byteOffset, key.byteLength).includes(wanted, prefix.length);
-	const { passed, next } = scanKeys(view, { prefix, after, scannedMax: SCANNED_MAX, isWanted: isFound }, (_key, row) => {
-		keys.push({ ...toRow(row, 0), value: null });
-		return keys.length < ROWS_MAX;
-	});
-	return { keys, passed, next };
-}
-
-export interface KeyRange {
-	readonly prefix: Uint8Array;
-	/** The cursor from the previous response, or null for the first request. */
-	readonly after: Uint8Array | null;
-}
-
-/** Ignores a cursor below the prefix, because the cursor comes from the client, and permissions are checked only for the prefix. */
-function startOf({ prefix, after }: KeyRange): Uint8Array {
-	const { key } = rangeOfPrefix(prefix);
-	return after !== null && compareBytes(after, key) > 0 ? after : key;
-}
-
-interface Scan extends KeyRange {
-	readonly scannedMax: number;
-	readonly isWanted?: (key: Uint8Array) => boolean;
-}
-
-interface ScanResult {
-	/** The number of live keys scanned, including those that `isWanted` rejected. */
-	readonly passed: number;
-	/** The cursor at which to resume, or null if the scan is complete. */
-	readonly next: string | null;
-}
-
-/** Visits live keys in order, until `visit` returns false or the scan limit is reached. Tombstones count toward the limit. */
-function scanKeys(view: ReadView, { prefix, after, scannedMax, isWanted }: Scan, visit: (key: Uint8Array, row: KeyValue) => boolean): ScanResult {
-	let left = scannedMax;
-	let passed = 0;
-	let next: string | null = null;
-	LATEST.scan(view, { lo: startOf({ prefix, after }), hi: endOfPrefix(prefix), single: false }, (key, { tombstone, main, sub }) => {
-		left -= 1;
-		let continues = left > 0;
-		if (!tombstone) {
-			passed += 1;
-			continues = (isWanted?.(key) === false || visit(key, decodeKeyValue(readBodyAt(view, main, sub)))) && continues;
+		if (folder !== null) {
+			const { total, cost } = totalOf(view, folder, counting);
+			scanned += cost;
+			rows.push({ kind: 'folder', key: toBase64(folder), total });
 		}
-		next = continues ? null : toBase64(concatBytes([key, ZERO]));
-		return continues;
+		lo = folder === null ? null : endOfPrefix(folder);
+	}
+	return { rows, next };
+}
+
+/** Returns a copy of the key up to the first slash at or after `offset`, or null if there is none. */
+function folderOf(key: Uint8Array, offset: number): Uint8Array | null {
+	const slash = key.indexOf(SEPARATOR, offset);
+	return slash === -1 ? null : copyBytes(key.subarray(0, slash + 1));
+}
+
+/** `cost` is in scanned records. */
+export function totalOf(
+	view: ReadView,
+	prefix: Uint8Array,
+	{ counterOf, scannedMax }: Counting,
+): { readonly total: KeyTotal; readonly cost: number } {
+	const counted = counterOf(prefix);
+	if (counted !== null) {
+		return { total: { keys: counted.keys, bytes: counted.bytes, isWhole: true }, cost: 0 };
+	}
+	const total = { keys: 0, bytes: 0, isWhole: true };
+	let scanned = 0;
+	LATEST.scan(view, { lo: rangeOfPrefix(prefix).key, hi: endOfPrefix(prefix), single: false }, (key, record) => {
+		scanned += 1;
+		total.isWhole = scanned <= scannedMax;
+		if (total.isWhole && !record.tombstone) {
+			total.keys += 1;
+			total.bytes += liveBytes(view, key, record);
+		}
+		return total.isWhole;
 	});
-	return { passed, next };
+	return { total, cost: scanned };
+}
+
+/** Extends the prefix for as long as a folder is its only entry. */
+export function branchingPrefix(view: ReadView, start: Uint8Array): Uint8Array {
+	let prefix = start;
+	for (let level = 0; level < LEVELS_MAX; level++) {
+		const request = { prefix, find: Buffer.alloc(0), lo: prefix, hi: endOfPrefix(prefix) };
+		const { rows, next } = listKeys(view, request, countingWith([], 0));
+		const [only] = rows;
+		if (only?.kind !== 'folder' || rows.length > 1 || next !== null) {
+			break;
+		}
+		prefix = Buffer.from(only.key, 'base64');
+	}
+	return prefix;
 }
 
 /** Returns the uncompacted versions since the key was last created, newest first. */
-export function readHistory(view: ReadView, key: Uint8Array): KeyHistory {
+export function readVersions(view: ReadView, key: Uint8Array): Pick<KeyHistory, 'versions' | 'isWhole'> {
 	const { revision, compactRevision } = readStoreState(view);
-	const versions: KeyRow[] = [];
+	const versions: KeyVersion[] = [];
+	let bytes = 0;
 	let at = revision;
-	let bytesLeft = VALUES_BYTES_MAX;
-	let isWhole = false;
-	while (versions.length < VERSIONS_MAX && at > 0 && at >= compactRevision) {
+	while (at > 0 && at >= compactRevision && versions.length < (bytes > VALUES_BYTES_MAX ? VERSIONS_MIN : VERSIONS_MAX)) {
 		const found = readRange(view, { ...rangeOf(key), revision: at, limit: 1 });
 		const [body] = found.kind === 'range' ? found.kvs : [];
 		if (body === undefined) {
 			break;
 		}
-		const row = toRow(decodeKeyValue(body), bytesLeft);
-		bytesLeft -= row.value === null ? 0 : row.valueBytes;
-		versions.push(row);
-		isWhole = row.version === 1;
-		if (isWhole) {
-			break;
-		}
-		at = row.modRevision - 1;
+		const { createRevision, modRevision, version, lease, value } = decodeKeyValue(body);
+		versions.push({ createRevision, modRevision, version, lease: lease === 0n ? '' : idToHex(lease), value: toBase64(value) });
+		bytes += value.length;
+		at = version === 1 ? 0 : modRevision - 1;
 	}
-	return { revision, compactRevision, versions, isWhole, valueBytesMax: VALUE_BYTES_MAX };
+	return { versions, isWhole: versions.at(-1)?.version === 1 };
 }
 
-function toRow({ key, createRevision, modRevision, version, lease, value }: KeyValue, bytesLeft: number): KeyRow {
-	const isShown = value.length <= Math.min(bytesLeft, VALUE_BYTES_MAX);
-	return {
-		key: toBase64(key),
-		createRevision,
-		modRevision,
-		version,
-		lease: lease === 0n ? '' : idToHex(lease),
-		value: isShown ? toBase64(value) : null,
-		valueBytes: value.length,
-	};
+/** Returns 0 if the key has no lease, or does not exist. */
+export function leaseOf(view: ReadView, key: Uint8Array): bigint {
+	return LATEST.get(view, key)?.lease ?? 0n;
 }
 
 /** Returns the `key` and `rangeEnd` of an etcd range request for all keys with this prefix. */
 export function rangeOfPrefix(prefix: Uint8Array): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
 	return { key: prefix.length === 0 ? ZERO : prefix, rangeEnd: endOfPrefix(prefix) ?? ZERO };
-}
-
-function toBase64(bytes: Uint8Array): string {
-	return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64');
 }

@@ -3,7 +3,7 @@
  * called segments (layout.ts). The semantics of the v2 API are in tree.ts.
  */
 import { assert, must } from '../../base/assert.ts';
-import { concatBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { compareBytes, concatBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
 import { putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
@@ -156,13 +156,13 @@ interface Page {
 	readonly isLast: boolean;
 }
 
-function readPage(view: ReadView, container: number, after: Uint8Array | null): Page {
+/** Starts at the record key `from`, or at the container's first record. */
+function readPage(view: ReadView, container: number, from: Uint8Array | null): Page {
 	const rows: Row[] = [];
 	let bytes = 0;
 	let isLast = true;
 	const { lo, hi } = childrenRange(container);
-	const from = after === null ? lo : concatBytes([after, Uint8Array.of(0)]);
-	view.scan(TREE.v2, from, hi, (key, value) => {
+	view.scan(TREE.v2, from ?? lo, hi, (key, value) => {
 		const own = copyBytes(key);
 		rows.push({ key: own, node: decodeNode(own, copyBytes(value)) });
 		bytes += value.length;
@@ -172,25 +172,35 @@ function readPage(view: ReadView, container: number, after: Uint8Array | null): 
 	return { rows, isLast };
 }
 
-/** Lazily yields the children of a directory, sorted by name. */
-export function* childrenOf(view: ReadView, directory: NodeRecord): Generator<Child, void, void> {
+/** Lazily yields the children of a directory, sorted by name, starting at the name `first`. */
+export function* childrenOf(view: ReadView, directory: NodeRecord, first: Name = EMPTY_BYTES): Generator<Child, void, void> {
 	assert(directory.kind === NODE_KIND.directory, 'node is not a directory');
-	yield* childrenIn(view, directory.container, EMPTY_BYTES);
+	const start = first.length === 0 ? null : childKey(directory.container, first.subarray(0, CHUNK_BYTES));
+	for (const child of childrenIn(view, directory.container, { prefix: EMPTY_BYTES, start })) {
+		if (compareBytes(child.name, first) >= 0) {
+			yield child;
+		}
+	}
 }
 
 /** Recurses once per chunk of a long name, never per directory level. */
-function* childrenIn(view: ReadView, container: number, prefix: Uint8Array): Generator<Child, void, void> {
-	for (let after: Uint8Array | null = null, isLast = false; !isLast; ) {
-		const page = readPage(view, container, after);
+function* childrenIn(
+	view: ReadView,
+	container: number,
+	{ prefix, start }: { readonly prefix: Uint8Array; readonly start: Uint8Array | null },
+): Generator<Child, void, void> {
+	for (let from = start, isLast = false; !isLast; ) {
+		const page = readPage(view, container, from);
 		for (const { key, node } of page.rows) {
 			const name = concatBytes([prefix, chunkOf(key)]);
 			if (node.kind === NODE_KIND.segment) {
-				yield* childrenIn(view, node.container, name);
+				yield* childrenIn(view, node.container, { prefix: name, start: null });
 			} else {
 				yield { name, node };
 			}
 		}
-		after = page.rows.at(-1)?.key ?? null;
+		const last = page.rows.at(-1);
+		from = last === undefined ? null : concatBytes([last.key, Uint8Array.of(0)]);
 		isLast = page.isLast;
 	}
 }

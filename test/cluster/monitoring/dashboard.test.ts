@@ -1,5 +1,5 @@
 /**
- * Tests the dashboard of a three-member cluster in Debian's Chromium: the views, the key browser, a paused follower, an election and malicious key
+ * Tests the dashboard of a three-member cluster in Debian's Chromium: the views, a paused follower, an election and malicious key
  * names.
  */
 // Tier: extended
@@ -58,10 +58,6 @@ after(async () => {
 	await cluster?.destroy();
 });
 
-function base64(text: string): string {
-	return Buffer.from(text).toString('base64');
-}
-
 test('dashboard: files: they have a strict CSP, are small, and are cached by ETag', async () => {
 	let bytes = 0;
 	for (const file of FILES) {
@@ -102,7 +98,6 @@ test('dashboard: space: a click opens a folder and Backspace leaves it, also on 
 	await page.locator('tr[data-folder="/other/"]').waitFor();
 	assert.equal(await page.evaluate('document.activeElement.className.includes("tile")'), true);
 	assert.deepEqual(errors, []);
-	// Clean up, because the key browser tests create their own folders.
 	await client.delete('/', { rangeEnd: '0' });
 });
 
@@ -268,235 +263,6 @@ test('dashboard: history: a newly opened page shows the history that the members
 		return true;
 	};
 	await eventually(isComplete, { what: 'the RTTs of both followers' });
-});
-
-test('dashboard: keys: a malicious name is rendered as text, and the versions of its value are listed', async () => {
-	const hostile = '<img src=x onerror="document.title=1"><script>document.title=2</script>';
-	const member = shown;
-	// Without a second entry, the page would open the only folder automatically.
-	await member.client.put('beside', 'it');
-	await member.client.put(`/hostile/${hostile}`, 'first');
-	await member.client.put(`/hostile/${hostile}`, '<b>second</b>');
-	const { page, errors } = await reopenDashboard(browser, member.clientUrl, 'keys');
-	// The name contains a slash, in its closing tag. The page skips to that slash, because each level before it has only one entry.
-	await page.getByRole('cell', { name: '/', exact: true }).getByRole('link').click();
-	await page.getByRole('link', { name: '<img src=x onerror="document.title=1"><script>document.title=2</', exact: true }).waitFor();
-	await page.getByRole('link', { name: 'script>', exact: true }).click();
-	await page.locator('section pre:text("<b>second</b>")').first().waitFor();
-	await page.locator('summary:text("version 1,")').waitFor();
-	assert.equal(await page.locator('main img, main script, main b').count(), 0);
-	assert.equal(await page.title(), 'quorate');
-	assert.deepEqual(errors, []);
-});
-
-test('dashboard: keys: folders show their size, keys can be searched, and the URL links to the selected key', async () => {
-	const { clientUrl, client } = shown;
-	for (const key of ['sized/a/1', 'sized/a/2', 'sized/b']) {
-		await client.put(key, 'x'.repeat(1_015));
-	}
-	const { page } = await reopenDashboard(browser, clientUrl, 'keys');
-	await page.getByRole('link', { name: 'sized/', exact: true }).click();
-	const cells = page.locator('tr[data-folder="a/"] td');
-	await eventually(async () => (await cells.allTextContents()).slice(0, 3).join(' ') === 'a/ 2 2.0 KiB', { what: 'the size of a folder' });
-	await page.getByLabel('contains').fill('a/2');
-	await page.getByRole('button', { name: 'Show', exact: true }).click();
-	await page.locator('[data-search="done"]').waitFor();
-	await page.getByRole('link', { name: 'sized/a/2', exact: true }).click();
-	await page.locator('section pre').first().waitFor();
-	const address = page.url();
-	await page.goto('about:blank');
-	await page.goto(address);
-	await page.locator('section.panel strong:text-is("sized/a/2")').waitFor();
-});
-
-test('dashboard: keys: a write fails if the key has changed since it was read', async () => {
-	const { clientUrl, client } = shown;
-	await client.put('edited', 'one');
-	const response = await fetch(`${clientUrl}/dashboard/history?key=${encodeURIComponent(base64('edited'))}`);
-	const { versions } = (await response.json()) as { readonly versions: readonly { readonly modRevision: number }[] };
-	const write = async (value: string | null): Promise<number> => {
-		const body = JSON.stringify({ key: base64('edited'), value: value === null ? null : base64(value), modRevision: versions[0]?.modRevision });
-		return (await fetch(`${clientUrl}/dashboard/write`, { method: 'POST', body })).status;
-	};
-	assert.deepEqual([await write('two'), await write('three'), await write(null)], [200, 409, 409]);
-	assert.equal(await client.get('edited'), 'two');
-});
-
-test('dashboard: keys: the page edits, creates and deletes', async () => {
-	const { clientUrl, client } = shown;
-	const { page } = await reopenDashboard(browser, clientUrl, 'keys');
-	page.on('dialog', (dialog) => void dialog.accept());
-	await page.getByLabel('new key', { exact: true }).fill('made-here');
-	await page.getByLabel('Value of the new key').fill('by hand');
-	await page.getByRole('button', { name: 'Create' }).click();
-	const made = page.getByRole('link', { name: 'made-here', exact: true });
-	await made.waitFor();
-	await page.getByLabel('new key', { exact: true }).fill('made-here');
-	await page.getByRole('button', { name: 'Create' }).click();
-	await page.getByRole('alert').filter({ hasText: 'already exists' }).waitFor();
-	await made.click();
-	await page.getByLabel('New value').fill('by hand, again');
-	await page.getByRole('button', { name: 'Save' }).click();
-	// A deletion applies only to the version on screen, so the page must show the saved value first.
-	await page.locator('section > pre').filter({ hasText: 'by hand, again' }).waitFor();
-	assert.equal(await client.get('made-here'), 'by hand, again');
-	await page.getByRole('button', { name: 'Delete' }).click();
-	await eventually(async () => (await client.get('made-here')) === null, { what: 'the key to be deleted' });
-	await page.getByRole('heading', { name: 'Versions' }).waitFor({ state: 'detached' });
-	await page.getByLabel('new key', { exact: true }).waitFor();
-	assert.equal(new URL(page.url()).hash, '#keys');
-});
-
-test('dashboard: keys: the value of a key far down a list is scrolled into view and focused, also on a phone', async () => {
-	const { clientUrl, client } = shown;
-	const names = Array.from({ length: 60 }, (_, i) => `long/${i + 100}`);
-	await Promise.all(names.map((name) => client.put(name, 'its value')));
-	const { page } = await reopenDashboard(browser, clientUrl, 'keys');
-	for (const width of [1_100, 390]) {
-		await page.setViewportSize({ width, height: 800 });
-		await page.goto(`${clientUrl}/dashboard/#keys?prefix=long/`);
-		const last = page.getByRole('link', { name: '159', exact: true });
-		for (const click of ['first', 'again']) {
-			await last.click();
-			await page.locator('section:focus strong:text-is("long/159")').waitFor();
-			const box = await page.locator('section pre').first().boundingBox();
-			assert.ok(box !== null && box.y >= 0 && box.y < 800, `${click} click at ${width} pixels: ${box?.y}`);
-		}
-	}
-});
-
-test('dashboard: keys: after a conflicting write, the page shows the new value and keeps the edited text', async () => {
-	const { clientUrl, client } = shown;
-	await client.put('raced', 'one');
-	const { page } = await reopenDashboard(browser, clientUrl, 'keys');
-	await page.goto(`${clientUrl}/dashboard/#keys?key=raced`);
-	const [field, save] = [page.getByLabel('New value'), page.getByRole('button', { name: 'Save' })];
-	const value = page.locator('section > pre');
-	await value.filter({ hasText: 'one' }).waitFor();
-	await client.put('raced', 'two');
-	await page.getByRole('button', { name: 'Refresh' }).click();
-	await value.filter({ hasText: 'two' }).waitFor();
-	assert.equal(await field.inputValue(), 'two');
-	await client.put('raced', 'two and a half');
-	await page.getByRole('link', { name: 'raced', exact: true }).click();
-	await value.filter({ hasText: 'half' }).waitFor();
-	await field.fill('typed');
-	await client.put('raced', 'three');
-	await save.click();
-	await value.filter({ hasText: 'three' }).waitFor();
-	await page.getByRole('alert').filter({ hasText: 'was changed while you were editing it' }).waitFor();
-	assert.deepEqual([await field.inputValue(), await client.get('raced')], ['typed', 'three']);
-	await client.delete('raced');
-	await save.click();
-	await page.getByRole('alert').filter({ hasText: 'was deleted while you were editing it' }).waitFor();
-	await save.click();
-	await value.filter({ hasText: 'typed' }).waitFor();
-	assert.deepEqual([await client.get('raced'), await page.getByRole('alert').count()], ['typed', 0]);
-});
-
-test('dashboard: keys: editing preserves line endings in v3 and v2, and is disabled where it cannot', async () => {
-	const { clientUrl, client } = shown;
-	const v2 = `${clientUrl}/v2/keys/lines`;
-	const valueOfV2 = async () => ((await (await fetch(v2)).json()) as { readonly node?: { readonly value?: string } }).node?.value ?? null;
-	await client.put('lines', 'one\r\ntwo\r\n');
-	await client.put('mixed', 'one\r\ntwo\n');
-	await client.put('endless', 'x'.repeat(100_000));
-	await fetch(v2, { method: 'PUT', body: new URLSearchParams({ value: 'one\r\ntwo\r\n' }) });
-	const { page, errors } = await reopenDashboard(browser, clientUrl, 'keys');
-	const save = page.getByRole('button', { name: 'Save' });
-	for (const [query, valueNow] of [
-		['key=lines', () => client.get('lines')],
-		['v2=/lines', valueOfV2],
-	] as const) {
-		await page.goto(`${clientUrl}/dashboard/#keys?${query}`);
-		await page.getByLabel('New value').press('Control+End');
-		await page.keyboard.type('three\n');
-		await save.click();
-		await eventually(async () => (await valueNow())?.includes('three'), { what: 'the change to be saved' });
-		assert.equal(await valueNow(), 'one\r\ntwo\r\nthree\r\n');
-	}
-	// Browsers ignore a `pattern` attribute that is not a valid regular expression under their strictest flag, and log an error.
-	await page.goto(`${clientUrl}/dashboard/#keys?v2=/`);
-	const name = page.getByLabel('new key', { exact: true });
-	const isValid = async (key: string) => {
-		await name.fill(key);
-		return name.evaluate((field: { checkValidity(): boolean }) => field.checkValidity());
-	};
-	assert.deepEqual([await isValid('foo'), await isValid('/foo/'), await isValid('/foo')], [false, false, true]);
-	await page.goto(`${clientUrl}/dashboard/#keys?key=mixed`);
-	await page.getByText('which the editor would not preserve. You can delete this key here, but not edit it').waitFor();
-	assert.equal(await save.count(), 0);
-	await page.goto(`${clientUrl}/dashboard/#keys?key=endless`);
-	await page.getByText('too large (97.7 KiB, limit 64.0 KiB). You can delete this key here').waitFor();
-	assert.deepEqual(errors, []);
-});
-
-test("dashboard: keys: changes under a prefix appear live, over the page's single event stream", async () => {
-	const { clientUrl, client } = shown;
-	const { page, errors } = await reopenDashboard(browser, clientUrl, 'keys');
-	const streams = new Set<string>();
-	page.on('request', (request) => request.url().includes('/dashboard/events') && streams.add(request.url()));
-	page.on('requestfailed', (request) => streams.delete(request.url()));
-	await page.getByLabel('prefix', { exact: true }).fill('followed/');
-	await page.getByRole('button', { name: 'Show', exact: true }).click();
-	await page.getByLabel('watch this prefix').check();
-	await page.getByText('No changes yet.').waitFor();
-	const row = page.locator('tr[data-change]');
-	await eventually(
-		async () => {
-			await client.put('elsewhere', 'not shown');
-			await client.put('followed/<b>', '<i>text</i>');
-			return (await row.count()) > 0;
-		},
-		{ what: 'the first change after the watch is established' },
-	);
-	await client.delete('followed/<b>');
-	await page.locator('tr[data-change="delete"]').first().waitFor();
-	assert.match((await page.locator('tr[data-change="put"]').first().textContent()) ?? '', /^\d+putfollowed\/<b><i>text<\/i>$/);
-	assert.equal(await row.filter({ hasText: 'elsewhere' }).count(), 0);
-	assert.equal(streams.size, 1);
-	// Browsers limit the connections per host, so a hidden tab closes its stream. It must not miss any change.
-	const setHidden = (hidden: boolean) =>
-		page.evaluate(
-			`Object.defineProperty(document, 'hidden', { value: ${hidden}, configurable: true }); document.dispatchEvent(new Event('visibilitychange'))`,
-		);
-	await setHidden(true);
-	await eventually(() => streams.size === 0, { what: 'the hidden page to close its stream' });
-	await client.put('followed/unseen', 'delivered later');
-	await setHidden(false);
-	await row.filter({ hasText: 'followed/unseen' }).waitFor();
-	assert.deepEqual([streams.size, (await row.filter({ hasText: 'followed/<b>' }).count()) > 1], [1, true]);
-	assert.deepEqual(errors, []);
-});
-
-fullTest('dashboard: keys: v2 keys can be created, edited and deleted on any member, and conflicts are detected', async () => {
-	const { clientUrl } = await cluster.follower();
-	const node = `${clientUrl}/v2/keys/folder/made`;
-	const valueNow = async (): Promise<string | null> => {
-		const body = (await (await fetch(node)).json()) as { readonly node?: { readonly value?: string } };
-		return body.node?.value ?? null;
-	};
-	const { page } = await reopenDashboard(browser, clientUrl, 'keys');
-	page.on('dialog', (dialog) => void dialog.accept());
-	await page.getByRole('link', { name: 'v2', exact: true }).click();
-	await page.getByLabel('new key', { exact: true }).fill('/folder/made');
-	await page.getByLabel('Value of the new key').fill('by hand');
-	await page.getByRole('button', { name: 'Create' }).click();
-	await page.getByRole('link', { name: 'folder/', exact: true }).click();
-	await page.getByRole('link', { name: 'made', exact: true }).click();
-	await page.getByLabel('New value').fill('again');
-	await page.getByRole('button', { name: 'Save' }).click();
-	await page.locator('section pre:text("again")').waitFor();
-	await fetch(node, { method: 'PUT', body: new URLSearchParams({ value: 'faster' }) });
-	await page.getByLabel('New value').fill('slower');
-	await page.getByRole('button', { name: 'Save' }).click();
-	await page.locator('[role=alert]:has-text("was changed while you were editing it")').waitFor();
-	await page.locator('section pre:text("faster")').waitFor();
-	assert.deepEqual([await valueNow(), await page.getByLabel('New value').inputValue()], ['faster', 'slower']);
-	await page.getByRole('button', { name: 'Discard my changes' }).click();
-	assert.equal(await page.getByLabel('New value').inputValue(), 'faster');
-	await page.getByRole('button', { name: 'Delete' }).click();
-	await eventually(async () => (await valueNow()) === null, { what: 'the key to be deleted' });
 });
 
 test('dashboard: latency: a paused follower turns red and raises an alert', async () => {

@@ -1,19 +1,23 @@
 /** Breadcrumb navigation for the key tree. */
 import { addressOf, percentEncode } from '../data/route.ts';
-import { fromBase64, showText, toBase64 } from './bytes.ts';
+import { type Bytes, showName, toArray } from './bytes.ts';
 
-const SLASH = 0x2f;
+interface BreadcrumbsProps {
+	readonly view: string;
+	/** In base64. */
+	readonly prefix: string;
+	/** Returns the link to a prefix. By default, it is the view's parameter `prefix`. */
+	readonly hrefOf?: (prefix: Bytes) => string;
+}
 
-/** `prefix` is base64. */
-export function Breadcrumbs({ view, prefix }: { readonly view: string; readonly prefix: string }) {
-	const bytes = fromBase64(prefix);
-	const ends = [...bytes.keys()].filter((at) => bytes[at] === SLASH).map((at) => at + 1);
+export function Breadcrumbs({ view, prefix, hrefOf = (to) => addressOf(view, { prefix: percentEncode(toArray(to)) }) }: BreadcrumbsProps) {
+	const names = atob(prefix).match(/[^/]*\/|[^/]+/g) ?? [];
 	return (
 		<nav class="row trail" aria-label="Breadcrumb">
-			<a href={addressOf(view)}>all keys</a>
-			{ends.map((end, i) => (
-				<a key={end} class="key" href={addressOf(view, { prefix: percentEncode(bytes.subarray(0, end)) })}>
-					{showText(toBase64(bytes.subarray(ends[i - 1] ?? 0, end)))}
+			<a href={hrefOf('')}>all keys</a>
+			{names.map((name, i) => (
+				<a key={i} class="key" href={hrefOf(names.slice(0, i + 1).join(''))}>
+					{showName(name)}
 				</a>
 			))}
 		</nav>

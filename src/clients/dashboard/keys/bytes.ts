@@ -1,76 +1,81 @@
-/** Converts keys and values between base64 (the wire format) and the display formats. The output is always text, never markup. */
+/** Keys and values as bytes, and their conversion to and from text. They are escaped only for display. The output is always text, never markup. */
+import { decodeUtf8 } from '../../../base/text-encoding.ts';
 
-export const FORMATS = ['text', 'JSON', 'hex'] as const;
-export type Format = (typeof FORMATS)[number];
+/** A string with one character per byte, as `atob` returns it. Such strings sort, search and compare bytewise. */
+export type Bytes = string;
 
-const HEX_ROW = 16;
+/** Control characters, line separators, and format characters such as bidirectional marks. */
+const INVISIBLE = /[\p{Cc}\p{Cf}\u2028\u2029]/gu;
+const NOT_PRINTABLE_ASCII = /[^ -~]/g;
+const ESCAPE = /\\x([0-9a-f]{2})/gi;
+/** The number of arguments that every browser accepts in one call. */
+const ARGUMENTS_MAX = 8_192;
+
+export function toArray(bytes: Bytes): Uint8Array {
+	const array = new Uint8Array(bytes.length);
+	for (let at = 0; at < bytes.length; at++) {
+		array[at] = bytes.charCodeAt(at);
+	}
+	return array;
+}
+
+export function fromArray(array: Uint8Array): Bytes {
+	let bytes = '';
+	for (let at = 0; at < array.length; at += ARGUMENTS_MAX) {
+		bytes += String.fromCharCode(...array.subarray(at, at + ARGUMENTS_MAX));
+	}
+	return bytes;
+}
 
 export function fromBase64(text: string): Uint8Array {
-	return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+	return toArray(atob(text));
 }
 
-export function toBase64(bytes: Uint8Array): string {
-	let text = '';
-	for (const byte of bytes) {
-		text += String.fromCharCode(byte);
-	}
-	return btoa(text);
+export function toBase64(array: Uint8Array): string {
+	return btoa(fromArray(array));
 }
 
-export function textToBase64(text: string): string {
-	return toBase64(new TextEncoder().encode(text));
+export function fromText(text: string): Bytes {
+	return fromArray(new TextEncoder().encode(text));
 }
 
-/** Decodes to text, escaping control and format characters so that nothing is invisible. */
+/** Returns null unless the bytes are valid UTF-8. */
+export function toText(bytes: Bytes): string | null {
+	return decodeUtf8(toArray(bytes));
+}
+
+/** Writes invisible characters as \xNN, except those in `kept`. If the bytes are not UTF-8, all but printable ASCII are written that way. */
+export function showEscaped(bytes: Bytes, kept = ''): string {
+	const text = toText(bytes);
+	return text === null
+		? bytes.replace(NOT_PRINTABLE_ASCII, (byte) => (kept.includes(byte) ? byte : escapesOf(byte)))
+		: text.replace(INVISIBLE, (character) => (kept.includes(character) ? character : escapesOf(fromText(character))));
+}
+
+/** Different keys get different names: a backslash is escaped too where it would be read as the start of an escape. */
+export function showName(key: Bytes): string {
+	return showEscaped(key.replace(ESCAPE, (literal) => escapesOf('\\') + literal.slice(1)));
+}
+
+/** The inverse of `showName`, for what the user types or pastes. */
+export function parseName(typed: string): Bytes {
+	return fromText(typed).replace(ESCAPE, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+}
+
+/** Like `showName`, for a key in base64. */
 export function showText(base64: string): string {
-	return [...readText(base64)].map((character) => (isHidden(character) ? escapeOf(character) : character)).join('');
+	return showName(atob(base64));
 }
 
-/** Decodes base64 to UTF-8 text. Keeps a leading byte order mark, which TextDecoder strips by default. */
-export function readText(base64: string): string {
-	return new TextDecoder('utf-8', { ignoreBOM: true }).decode(fromBase64(base64));
+export function hexOf(byte: Bytes): string {
+	return byte.charCodeAt(0).toString(16).padStart(2, '0');
 }
 
-/** Returns true if the bytes are valid UTF-8, so that they survive a round trip through a string. */
-export function isText(base64: string): boolean {
-	return textToBase64(readText(base64)) === base64;
+function escapesOf(bytes: Bytes): string {
+	return [...bytes].map((byte) => `\\x${hexOf(byte)}`).join('');
 }
 
-export function showValue(base64: string, format: Format): string {
-	switch (format) {
-		case 'hex':
-			return showHex(fromBase64(base64));
-		case 'JSON':
-			return showJson(new TextDecoder().decode(fromBase64(base64)));
-		default:
-			return showText(base64);
-	}
-}
-
-function showJson(text: string): string {
-	try {
-		return JSON.stringify(JSON.parse(text), null, 2);
-	} catch {
-		return `(not JSON)\n${text}`;
-	}
-}
-
-function showHex(bytes: Uint8Array): string {
-	const rows: string[] = [];
-	for (let at = 0; at < bytes.length; at += HEX_ROW) {
-		const row = [...bytes.subarray(at, at + HEX_ROW)];
-		const hex = row.map((byte) => byte.toString(16).padStart(2, '0')).join(' ');
-		const ascii = row.map((byte) => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : '.')).join('');
-		rows.push(`${at.toString(16).padStart(6, '0')}  ${hex.padEnd(HEX_ROW * 3)} ${ascii}`);
-	}
-	return rows.join('\n');
-}
-
-/** Matches control characters other than tab and newline, and format characters such as bidirectional marks. */
-function isHidden(character: string): boolean {
-	return /[\p{Cc}\p{Cf}]/u.test(character) && character !== '\n' && character !== '\t';
-}
-
-function escapeOf(character: string): string {
-	return `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`;
+/** Returns the key up to and including its last slash. */
+export function folderOf(key: Bytes): Bytes {
+	return key.slice(0, key.lastIndexOf('/') + 1);
 }

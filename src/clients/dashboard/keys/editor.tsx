@@ -1,117 +1,194 @@
-/**
- * Edits or deletes a v3 or v2 key with compare-and-swap against the version on screen. If the key changes during an edit, the new value is shown
- * above the user's draft. The draft is kept until the user saves or discards it.
- */
-import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
-import { lineEndOf, MIXED_ENDS, withLineEnd } from './line-ends.ts';
+/** Creates, edits and deletes v3 and v2 keys. Each write is a compare-and-swap against the version that the user has seen. */
+import { useEffect } from 'preact/hooks';
+import { unreachable } from '../../../base/assert.ts';
+import { type Bytes, parseName, showName, toText } from './bytes.ts';
+import { type Draft, editOf, leave, type Outcome, type Subject, setDraft, submit } from './edits.ts';
+import { lineEndOf, withLineEnd } from './line-ends.ts';
+import type { History } from './model.ts';
+import { hrefOf, type Place, withKey } from './place.ts';
 
-/** The key as currently displayed. */
-export interface Stored {
-	/** The key's mod revision (v3) or modified index (v2), or 0 if the key no longer exists. */
-	readonly version: number;
-	/** The editable text, or the reason why the value cannot be edited. */
-	readonly value: { readonly text: string } | { readonly whyNot: string };
-}
+const WORDS = {
+	save: { pending: 'Saving…', done: 'Saved', failed: 'Not saved', conflict: 'the key was changed or deleted in the meantime' },
+	create: { pending: 'Creating…', done: 'Created', failed: 'Not created', conflict: 'the key already exists' },
+	delete: { pending: 'Deleting…', done: 'Deleted', failed: 'Not deleted', conflict: 'the key was changed or deleted in the meantime' },
+} as const;
 
 interface EditorProps {
-	readonly stored: Stored;
-	/** `save` and `remove` succeed only if the key still has `version`. They return an error message, or an empty string on success. */
-	readonly save: (text: string, version: number) => Promise<string>;
-	readonly remove: (version: number) => Promise<string>;
-	/** Called after this page has deleted the key. */
-	readonly deleted: () => void;
-	/** Reloads the key after a write or a conflict. */
-	readonly reload: () => void;
+	readonly subject: Subject;
+	readonly history: History;
+	/** Called after each write, whatever its outcome. */
+	readonly refresh: () => void;
 }
 
-interface Draft {
-	readonly text: string;
-	readonly from: Stored;
-	/** True once the draft has been saved, while the new version is still loading. */
-	readonly isSaved: boolean;
+/** True if the key has changed since the draft began. The history may be older than the draft just after the user's own write. */
+export function hasConflict({ base }: Draft, { revision, versions }: History): boolean {
+	return revision >= base && (versions[0]?.modRevision ?? 0) !== base;
 }
 
-export function Editor({ stored, save, remove, deleted, reload }: EditorProps) {
-	const [kept, setDraft] = useState<Draft | null>(null);
-	const [problem, setProblem] = useState({ version: 0, text: '' });
-	const { version } = stored;
-	const draft = kept?.isSaved === true && kept.from.version !== version ? null : kept;
-	if (version === 0 && draft === null) {
+/** The buttons for a key that is not being edited. */
+export function KeyActions({ subject, history: { versions }, refresh }: EditorProps) {
+	const [newest] = versions;
+	if (newest === undefined) {
 		return null;
 	}
-	const { from } = draft ?? { from: stored };
-	const end = 'text' in from.value ? lineEndOf(from.value.text) : null;
-	const before = 'text' in from.value ? withLineEnd(from.value.text, '\n') : '';
-	const text = draft?.text ?? before;
-	const hasConflict = from.version !== version;
-	const report = (outcome: string): void => {
-		setProblem({ version, text: outcome });
-		reload();
-	};
-	const submit = async (): Promise<void> => {
-		const outcome = await save(withLineEnd(text, end ?? '\n'), version);
-		if (outcome === '') {
-			setDraft({ text, from: stored, isSaved: true });
+	const { value, modRevision } = newest;
+	const isPending = editOf(subject).last?.outcome === 'pending';
+	const editable = editableOf(value);
+	const remove = (): void => {
+		if (confirm(`Delete ${showName(subject.key)}?`)) {
+			void submit(subject, 'delete', { key: subject.key, modRevision }).then(refresh);
 		}
-		report(outcome);
 	};
-	const removeNow = async (): Promise<void> => {
-		const outcome = await remove(version);
-		if (outcome === '') {
-			deleted();
+	return (
+		<div class="row">
+			{typeof editable !== 'string' && (
+				<button type="button" disabled={isPending} onClick={() => setDraft(subject, { ...editable, name: '', base: modRevision, isDirty: false })}>
+					Edit
+				</button>
+			)}
+			<button type="button" disabled={isPending} onClick={remove}>
+				Delete
+			</button>
+			{typeof editable === 'string' && <span class="faint">{editable}</span>}
+		</div>
+	);
+}
+
+/** Returns the text for the editor, or the reason why the value cannot be edited. */
+function editableOf(value: Bytes): Pick<Draft, 'text' | 'lineEnd'> | string {
+	const text = toText(value);
+	if (text === null) {
+		return 'The value is not UTF-8 text, so it cannot be edited here.';
+	}
+	const lineEnd = lineEndOf(text);
+	return lineEnd === null
+		? 'The value has mixed or \\r line endings, which the editor would not preserve.'
+		: { text: withLineEnd(text, '\n'), lineEnd };
+}
+
+/** `history` is null if the key cannot be read. The draft is shown even then, so that the user can copy it. */
+export function DraftForm({
+	subject,
+	history,
+	draft,
+	refresh,
+}: Omit<EditorProps, 'history'> & { readonly history: History | null; readonly draft: Draft }) {
+	const isPending = editOf(subject).last?.outcome === 'pending';
+	const isInConflict = history !== null && !isPending && hasConflict(draft, history);
+	const current = history?.versions[0]?.modRevision ?? 0;
+	const save = (modRevision: number): void => void submit(subject, 'save', { key: subject.key, modRevision }).then(refresh);
+	return (
+		<div class="draft">
+			{isInConflict && (
+				<p class="warn" role="alert">
+					{current === 0
+						? 'This key was deleted while you were editing it.'
+						: 'This key was changed while you were editing it. Its value is shown above.'}{' '}
+					Your text has been kept.
+				</p>
+			)}
+			<textarea
+				aria-label="New value"
+				spellcheck={false}
+				value={draft.text}
+				onInput={({ currentTarget }) => setDraft(subject, { ...draft, text: currentTarget.value, isDirty: true })}
+			/>
+			<div class="row">
+				<button type="button" class="primary" disabled={isPending || isInConflict} onClick={() => save(draft.base)}>
+					Save
+				</button>
+				<button type="button" disabled={isPending} onClick={() => setDraft(subject, null)}>
+					{draft.isDirty ? 'Discard my changes' : 'Cancel'}
+				</button>
+				{isInConflict && (
+					<button type="button" onClick={() => save(current)}>
+						{current === 0 ? 'Create it again' : 'Overwrite'}
+					</button>
+				)}
+			</div>
+		</div>
+	);
+}
+
+export function NewKey({ place, refresh }: { readonly place: Place; readonly refresh: () => void }) {
+	const subject = { keyspace: place.keyspace, key: '' };
+	const { draft: kept, last } = editOf(subject);
+	const draft: Draft = kept ?? { name: showName(place.prefix), text: '', lineEnd: '\n', base: 0, isDirty: false };
+	useEffect(() => () => leave(subject), []);
+	const create = async (): Promise<void> => {
+		const key = parseName(draft.name);
+		const address = location.hash;
+		const isCreated = await submit(subject, 'create', { key, modRevision: 0 });
+		refresh();
+		if (isCreated && location.hash === address) {
+			location.hash = hrefOf(withKey(place, key));
 		}
-		report(outcome);
 	};
 	return (
 		<form
+			class="panel draft"
+			aria-label="New key"
 			onSubmit={(event) => {
 				event.preventDefault();
-				void submit();
+				void create();
 			}}
 		>
-			{hasConflict && <ConflictWarning isDeleted={version === 0} />}
-			{end === null ? (
-				<p class="faint">{'whyNot' in from.value ? from.value.whyNot : MIXED_ENDS}. You can delete this key here, but not edit it.</p>
-			) : (
-				<textarea
-					aria-label="New value"
-					value={text}
-					onInput={({ currentTarget: { value } }) => setDraft(value === before && !hasConflict ? null : { text: value, from, isSaved: false })}
+			<label class="field">
+				Name
+				<input
+					class="key"
+					required
+					spellcheck={false}
+					value={draft.name}
+					onInput={({ currentTarget }) => setDraft(subject, { ...draft, name: currentTarget.value, isDirty: true })}
 				/>
-			)}
+			</label>
+			<textarea
+				aria-label="Value of the new key"
+				placeholder="Value"
+				spellcheck={false}
+				value={draft.text}
+				onInput={({ currentTarget }) => setDraft(subject, { ...draft, text: currentTarget.value, isDirty: true })}
+			/>
 			<div class="row">
-				{end !== null && <button type="submit">Save</button>}
-				{hasConflict && (
-					<button type="button" onClick={() => setDraft(null)}>
-						Discard my changes
-					</button>
-				)}
-				{version !== 0 && (
-					<button type="button" onClick={() => confirm('Delete this key?') && void removeNow()}>
-						Delete
-					</button>
-				)}
-				{problem.version === version && <Problem text={problem.text} />}
+				<button type="submit" class="primary" disabled={last?.outcome === 'pending'}>
+					Create
+				</button>
+				<a class="choice" href={hrefOf({ ...place, isNew: false })} onClick={() => setDraft(subject, null)}>
+					{draft.isDirty ? 'Discard' : 'Cancel'}
+				</a>
 			</div>
+			<OutcomeLine last={last} />
 		</form>
 	);
 }
 
-function ConflictWarning({ isDeleted }: { readonly isDeleted: boolean }) {
+export function OutcomeLine({ last }: { readonly last: Outcome | null }) {
+	if (last === null) {
+		return null;
+	}
+	const isFine = last.outcome === 'pending' || last.outcome === 'applied';
 	return (
-		<p class="warn" role="alert">
-			{isDeleted
-				? 'This key was deleted while you were editing it. Your text has been kept: Save recreates the key.'
-				: 'This key was changed while you were editing it. The new value is shown above, and your text has been kept: Save overwrites the new value.'}
+		<p class={last.outcome === 'applied' ? 'good' : isFine ? 'faint' : 'bad'} role={isFine ? 'status' : 'alert'} data-outcome={last.outcome}>
+			{describeOutcome(last)}
 		</p>
 	);
 }
 
-export function Problem({ text }: { readonly text: string }): ComponentChildren {
-	return text === '' ? null : (
-		<span class="bad" role="alert">
-			{text}
-		</span>
-	);
+export function describeOutcome(last: Outcome): string {
+	const words = WORDS[last.action];
+	switch (last.outcome) {
+		case 'pending':
+			return words.pending;
+		case 'applied':
+			return `${words.done}.`;
+		case 'conflict':
+			return `${words.failed}: ${words.conflict}.`;
+		case 'refused':
+			return `${words.failed}: ${last.message}`;
+		case 'unknown':
+			return `Outcome unknown: ${last.message}. The key may have been ${words.done.toLowerCase()}, or may still be.`;
+		default:
+			return unreachable(last);
+	}
 }

@@ -13,6 +13,3 @@ export function lineEndOf(text: string): LineEnd | null {
 export function withLineEnd(typed: string, end: LineEnd): string {
 	return typed.replaceAll(ENDS, end);
 }
-
-/** Shown if lineEndOf returns null. */
-export const MIXED_ENDS = 'The value has mixed or \\r line endings, which the editor would not preserve';

@@ -1,204 +1,189 @@
-/** The Keys view: a tree browser for the v3 and v2 keyspaces. The current prefix and the selected key are kept in the URL. */
-import { useEffect, useRef, useState } from 'preact/hooks';
-import { showBytes } from '../../../base/text/quantities.ts';
-import type { KeyListing, KeyRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { fetchJson } from '../data/fetch-json.ts';
+/** The Keys view: a list of the v3 or v2 keys under a prefix, beside the open key. What it shows is kept in the URL (place.ts). */
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import type { Live } from '../data/live.ts';
-import { addressOf, percentDecode, percentEncode, type RouteParams } from '../data/route.ts';
+import { addressOf, type RouteParams } from '../data/route.ts';
 import { Choice } from '../parts/choice.tsx';
-import { Table } from '../parts/table.tsx';
+import { ReadableKeys, startOf, useAccess } from './access.tsx';
 import { Breadcrumbs } from './breadcrumbs.tsx';
-import { fromBase64, showText, toBase64 } from './bytes.ts';
-import { KeyDetails, NewKey } from './details.tsx';
-import { Search } from './search.tsx';
-import { revealSelected } from './selected-panel.ts';
-import { KeyTailPanel } from './tail.tsx';
-import { type Total, useTotals } from './totals.ts';
-import { V2Keys } from './v2-keys.tsx';
+import { parseName, showName } from './bytes.ts';
+import { Changes } from './changes.tsx';
+import { KeyDetails } from './details.tsx';
+import { describeOutcome, NewKey } from './editor.tsx';
+import { type Edit, isUnfinished, useEdits } from './edits.ts';
+import type { Format } from './formats.ts';
+import { type Model, withOpenKey } from './model.ts';
+import { hrefOf, type Place, parsePlace, placeAt, withKey } from './place.ts';
+import { Rows, RowsSummary } from './rows.tsx';
+import { Session } from './session.ts';
 
 interface KeysProps {
 	readonly writes: boolean;
 	readonly live: Live;
-	/** `prefix`, `key` and `find` are percent-encoded as in data/route.ts. `v2` is a path in the v2 keyspace. */
 	readonly params: RouteParams;
 }
 
 export function KeysView({ writes, live, params }: KeysProps) {
-	const { v2 } = params;
+	const place = parsePlace(params);
+	const isV2 = place?.keyspace === 'v2';
+	const [denials, setDenials] = useState(0);
+	const { access, isFresh } = useAccess(`${place === null} ${denials}`);
+	const known = access === null || 'failure' in access ? null : access;
+	useEffect(() => {
+		if (place === null && isFresh && known !== null) {
+			// Replacing the entry keeps the browser's Back button working.
+			location.replace(new URL(hrefOf(startOf(known)), location.href));
+		}
+	}, [place === null, isFresh, known]);
 	return (
 		<>
 			<h2 class="row">
 				Keyspace
-				<Choice href={addressOf('keys')} isCurrent={v2 === undefined}>
+				<Choice href={addressOf('keys')} isCurrent={!isV2}>
 					v3
 				</Choice>
-				<Choice href={addressOf('keys', { v2: '/' })} isCurrent={v2 !== undefined}>
+				<Choice href={hrefOf(placeAt('v2', '/'))} isCurrent={isV2}>
 					v2
 				</Choice>
 				{!writes && <span class="faint">read-only: set --dashboard-writes to enable editing</span>}
 			</h2>
-			{v2 === undefined ? <V3Keys writes={writes} live={live} params={params} /> : <V2Keys writes={writes} path={v2} />}
-		</>
-	);
-}
-
-function V3Keys({ writes, live, params }: KeysProps) {
-	const { prefix: at = '', key: selected = '', find = '' } = params;
-	const requested = toBase64(percentDecode(at));
-	const { listing, load } = useListing(requested);
-	const prefix = typeof listing === 'string' ? requested : listing.prefix;
-	const [refreshCount, setRefreshCount] = useState(0);
-	const refresh = (): void => {
-		setRefreshCount((before) => before + 1);
-		void load(requested, null);
-	};
-	const reselect = (): void => {
-		refresh();
-		revealSelected();
-	};
-	return (
-		<>
-			<form
-				class="row"
-				key={`${at} ${find}`}
-				onSubmit={(event) => {
-					event.preventDefault();
-					const typed = (name: string): string => percentEncode(new TextEncoder().encode(String(new FormData(event.currentTarget).get(name) ?? '')));
-					location.hash = addressOf('keys', { prefix: typed('prefix'), find: typed('find') });
-				}}
-			>
-				<label>
-					prefix <input name="prefix" defaultValue={new TextDecoder().decode(percentDecode(at))} />
-				</label>
-				<label>
-					key contains <input name="find" type="search" defaultValue={new TextDecoder().decode(percentDecode(find))} />
-				</label>
-				<button type="submit">Show</button>
-				<button type="button" onClick={refresh}>
-					Refresh
-				</button>
-			</form>
-			<Breadcrumbs view="keys" prefix={prefix} />
-			<KeyTailPanel prefix={prefix} live={live} />
-			{selected !== '' && (
-				<KeyDetails
-					key={selected}
-					of={toBase64(percentDecode(selected))}
-					writes={writes}
-					refreshCount={refreshCount}
-					refresh={refresh}
-					deleted={() => {
-						location.hash = addressOf('keys', { ...params, key: '' });
-					}}
-				/>
-			)}
-			{find !== '' ? (
-				<Search
-					key={`${requested} ${find}`}
-					prefix={requested}
-					text={toBase64(percentDecode(find))}
-					refreshCount={refreshCount}
-					show={(keys) => <Rows keys={keys} folders={[]} parent="" params={params} reselect={reselect} />}
-				/>
-			) : typeof listing === 'string' ? (
-				<p class="bad">{listing}</p>
+			{!isV2 && known !== null && known.readable !== null && <ReadableKeys readable={known.readable} />}
+			{place !== null ? (
+				<Browser place={place} writes={writes} follow={live.follow} onAccessChanged={() => setDenials((count) => count + 1)} />
+			) : access !== null && 'failure' in access ? (
+				<p class="bad" role="alert">
+					The keys could not be read: {access.message}
+				</p>
 			) : (
-				<Listing listing={listing} params={params} reselect={reselect} more={() => void load(requested, listing.next)} />
+				<p class="faint">Loading…</p>
 			)}
-			{writes && <NewKey changed={refresh} />}
 		</>
 	);
 }
 
-function useListing(requested: string) {
-	const [listing, setListing] = useState<KeyListing | string>('…');
-	const newest = useRef(0);
-	const load = async (prefix: string, after: string | null): Promise<void> => {
-		newest.current += 1;
-		const number = newest.current;
-		const response = await fetchJson<KeyListing>(`keys?${new URLSearchParams({ prefix, ...(after === null ? {} : { after }) })}`);
-		if (number !== newest.current) {
-			return;
-		}
-		setListing((before) => {
-			const isMore = after !== null && typeof before !== 'string' && typeof response !== 'string';
-			return isMore ? { ...response, folders: [...before.folders, ...response.folders], keys: [...before.keys, ...response.keys] } : response;
-		});
-	};
-	useEffect(() => void load(requested, null), [requested]);
-	return { listing, load };
+interface BrowserProps {
+	readonly place: Place;
+	readonly writes: boolean;
+	readonly follow: Live['follow'];
+	readonly onAccessChanged: () => void;
 }
 
-interface ListingProps extends Pick<RowsProps, 'params' | 'reselect'> {
-	readonly listing: KeyListing;
-	readonly more: () => void;
-}
-
-function Listing({ listing, params, reselect, more }: ListingProps) {
-	const { folders, keys, revision, next, prefix } = listing;
+function Browser({ place, writes, follow, onAccessChanged }: BrowserProps) {
+	const { keyspace, prefix, key, isNew } = place;
+	const listHref = hrefOf({ ...place, key: '', isNew: false });
+	const session = useSession(listHref, place, follow);
+	const model = withOpenKey(session.model, key);
+	const edits = useEdits();
+	const [format, setFormat] = useState<Format>('text');
+	const refresh = (): void => session.refresh();
+	const isDenied = model.list.problem?.failure === 'denied';
+	useEffect(() => (isDenied ? onAccessChanged() : undefined), [isDenied]);
+	const isOpen = key !== '' || (isNew && writes);
 	return (
 		<>
-			<Rows folders={folders.map((folder) => folder.prefix)} keys={keys} parent={prefix} params={params} reselect={reselect} />
-			<p class="faint">
-				{folders.length + keys.length} rows at revision {revision}.{' '}
-				{next !== null && (
-					<button type="button" onClick={more}>
-						Load more
-					</button>
-				)}
-			</p>
+			<Unfinished edits={edits} place={place} />
+			<div class={`key-browser ${isOpen ? 'open' : ''}`}>
+				<div class="key-list">
+					<QueryForm key={hrefOf({ ...placeAt(keyspace, prefix), find: place.find })} place={place} />
+					<div class="row">
+						<Breadcrumbs view="keys" prefix={btoa(prefix)} hrefOf={(to) => hrefOf(placeAt(keyspace, to))} />
+						{writes && model.list.mayWrite && (
+							<a class="choice end" href={hrefOf({ ...place, key: '', isNew: true })}>
+								New key
+							</a>
+						)}
+					</div>
+					<ListProblem model={model} />
+					{!isDenied && <Rows key={listHref} model={model} place={place} />}
+					{!isDenied && <RowsSummary model={model} place={place} />}
+				</div>
+				<div class="key-side">
+					{isOpen && (
+						<a class="back" href={listHref}>
+							← Back to the list
+						</a>
+					)}
+					{key !== '' && (
+						<KeyDetails
+							key={keyspace + key}
+							subject={{ keyspace, key }}
+							history={model.history}
+							writes={writes}
+							format={format}
+							setFormat={setFormat}
+							refresh={refresh}
+						/>
+					)}
+					{key === '' && isOpen && <NewKey key={keyspace} place={place} refresh={refresh} />}
+					{!isOpen && model.list.rows.length > 0 && <p class="panel faint hint">Select a key to see its value.</p>}
+					{keyspace === 'v3' && model.revision > 0 && <Changes model={model} place={place} />}
+				</div>
+			</div>
 		</>
 	);
 }
 
-const COLUMNS = [
-	{ title: 'key' },
-	{ title: 'keys', isNumber: true },
-	{ title: 'size', isNumber: true },
-	{ title: 'version', isNumber: true },
-	{ title: 'mod revision', isNumber: true },
-	{ title: 'lease' },
-];
-
-interface RowsProps {
-	readonly folders: readonly string[];
-	readonly keys: readonly KeyRow[];
-	/** The common prefix in base64. It is omitted from the rows because the breadcrumbs show it. */
-	readonly parent: string;
-	readonly params: RouteParams;
-	/** Called when the user clicks the key that is already selected, because that click does not change the URL. */
-	readonly reselect: () => void;
+/** Each list has a session of its own, so rows never appear under another prefix. */
+function useSession(listHref: string, place: Place, follow: Live['follow']): Session {
+	const [, setRenders] = useState(0);
+	const session = useMemo(() => new Session(place, place.key, follow), [listHref]);
+	useLayoutEffect(() => session.start(() => setRenders((count) => count + 1)), [session]);
+	useLayoutEffect(() => session.open(place.key), [session, place.key]);
+	return session;
 }
 
-function Rows({ folders, keys, parent, params, reselect }: RowsProps) {
-	const totals = useTotals(parent, folders);
-	const below = fromBase64(parent).length;
-	const shortOf = (key: string): string => showText(toBase64(fromBase64(key).subarray(below))) || '(this key)';
-	const linkTo = (key: string, to: RouteParams) => (
-		<a class="key" href={addressOf('keys', to)} onClick={to['key'] !== undefined && to['key'] === params['key'] ? reselect : undefined}>
-			{shortOf(key)}
-		</a>
-	);
-	const ofFolder = (folder: string) => {
-		const total = totals.get(folder);
-		return [linkTo(folder, { prefix: percentEncode(fromBase64(folder)) }), ...(total === undefined ? ['…', '…'] : showTotal(total)), '', '', ''];
-	};
+function QueryForm({ place: { keyspace, prefix, find } }: { readonly place: Place }) {
 	return (
-		<Table
-			columns={COLUMNS}
-			rows={[
-				...folders.map((folder) => ({ key: `folder ${folder}`, data: { folder: shortOf(folder) }, cells: ofFolder(folder) })),
-				...keys.map(({ key, valueBytes, version, modRevision, lease }) => ({
-					key,
-					class: percentEncode(fromBase64(key)) === params['key'] ? 'chosen' : '',
-					cells: [linkTo(key, { ...params, key: percentEncode(fromBase64(key)) }), '', showBytes(valueBytes), version, modRevision, lease],
-				})),
-			]}
-		/>
+		<form
+			class="row key-query"
+			onSubmit={(event) => {
+				event.preventDefault();
+				const typed = (name: string) => parseName(String(new FormData(event.currentTarget).get(name) ?? ''));
+				location.hash = hrefOf({ ...placeAt(keyspace, typed('prefix')), find: typed('find') });
+			}}
+		>
+			<label class="field">
+				prefix
+				<input name="prefix" spellcheck={false} autocapitalize="none" defaultValue={showName(prefix)} />
+			</label>
+			<label class="field">
+				{keyspace === 'v3' ? 'key contains' : 'key in this directory contains'}
+				<input name="find" type="search" spellcheck={false} autocapitalize="none" defaultValue={showName(find)} />
+			</label>
+			<button type="submit">Show</button>
+		</form>
 	);
 }
 
-function showTotal({ keys, bytes, isWhole }: Total): readonly string[] {
-	const more = isWhole ? '' : 'over ';
-	return [`${more}${keys}`, `${more}${showBytes(bytes)}`];
+function ListProblem({ model: { list, watchProblem, query } }: { readonly model: Model }) {
+	if (list.problem?.failure === 'denied') {
+		return <p class="warn">{query.keyspace === 'v3' ? 'You may not list all keys with this prefix.' : 'You may not read this v2 directory.'}</p>;
+	}
+	const message = list.problem?.message ?? watchProblem;
+	return message === '' ? null : (
+		<p class="bad" role="alert">
+			{list.rows.length === 0 ? 'The keys could not be read' : 'This list may be out of date'}: {message}
+		</p>
+	);
+}
+
+/** Links to the drafts and failed writes whose panels are not open. */
+function Unfinished({ edits, place }: { readonly edits: readonly Edit[]; readonly place: Place }) {
+	const isShown = ({ keyspace, key }: Edit): boolean => keyspace === place.keyspace && key === place.key && (key !== '' || place.isNew);
+	return (
+		<>
+			{edits
+				.filter((edit) => isUnfinished(edit) && !isShown(edit))
+				.map(({ keyspace, key, draft, last }) => {
+					const near = keyspace === place.keyspace ? place : placeAt(keyspace, keyspace === 'v2' ? '/' : '');
+					return (
+						<p key={keyspace + key} class="warn key-unfinished">
+							<a class="key" href={hrefOf(key === '' ? { ...near, key, isNew: true } : withKey(near, key))}>
+								{key === '' ? `new key ${draft?.name ?? ''}` : showName(key)}
+							</a>
+							: {last === null || last.outcome === 'applied' ? 'Your text is not saved yet.' : describeOutcome(last)}
+						</p>
+					);
+				})}
+		</>
+	);
 }

@@ -1,7 +1,6 @@
 /** How the key editor restores line endings, which a browser's textarea does not preserve. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isText, textToBase64 } from '../../../../src/clients/dashboard/keys/bytes.ts';
 import { lineEndOf, withLineEnd } from '../../../../src/clients/dashboard/keys/line-ends.ts';
 
 /** Normalizes line endings as a browser does: to \n in a textarea's value, and to \r\n in form data. */
@@ -26,9 +25,4 @@ test('dashboard: line ends: mixed endings and a lone \\r are not editable', () =
 	for (const text of ['a\r\nb\nc', 'a\nb\r\n', 'a\rb', 'a\r\r\nb', 'a\r\n\r', '\n\r']) {
 		assert.equal(lineEndOf(text), null, JSON.stringify(text));
 	}
-});
-
-test('dashboard: bytes: a text that begins with a byte order mark is text', () => {
-	assert.equal(isText(textToBase64('\ufeffmarked')), true);
-	assert.equal(isText(Buffer.from([0x61, 0xff]).toString('base64')), false);
 });

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { CODES } from '../../../../src/base/error-codes.ts';
-import { NO_TAIL, withBatch } from '../../../../src/clients/dashboard/keys/tail-state.ts';
 import { etcdserverpb, mvccpb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../../src/protocol/etcdpb/long-id.ts';
 import type { ApiWorker } from '../../../../src/protocol/interfaces/api-worker.ts';
@@ -11,8 +10,8 @@ import { KeyTail, startAfter, type TailStart } from '../../../../src/server/dash
 
 const RANGE = { key: Buffer.from('a/'), rangeEnd: Buffer.from('a0') };
 const FROM_NOW: TailStart = { revision: 0, hasGap: false };
-/** Longer than the batching delay. */
-const LATER_MS = 1_000;
+/** Longer than the batching delay, and half as long as a suspension. */
+const LATER_MS = 500;
 
 /** A KeyTail with a fake watch, for use with mock timers. */
 class Fixture {
@@ -90,17 +89,48 @@ tailTest('watches the prefix from now on, and reports changes in order', (later)
 	);
 });
 
-tailTest('under backpressure, the newest changes are kept and the others are counted', (later) => {
+tailTest('too many changes suspend the watch, and a gap is reported before and after the suspension', (later) => {
 	const fixture = new Fixture();
-	fixture.hasCapacity = false;
-	for (let revision = 2; revision < 1_002; revision++) {
+	for (let revision = 2; fixture.closes === 0; revision++) {
 		assert.equal(fixture.put(revision), true, 'the tail applied backpressure to the watch');
 	}
 	later();
-	fixture.hasCapacity = true;
+	assert.equal(fixture.created.length, 1);
 	later();
-	const [batch] = fixture.sent;
-	assert.deepEqual([batch?.rows.length, batch?.leftOut, batch?.rows[0]?.revision, batch?.rows.at(-1)?.revision], [200, 800, 802, 1_001]);
+	later();
+	fixture.receive({ created: true, header: { revision: longFromNumber(900) } });
+	later();
+	assert.deepEqual(
+		fixture.sent.map(({ rows, revision, hasGap }) => [rows.length, revision, hasGap]),
+		[
+			[200, 202, true],
+			[0, 900, true],
+		],
+	);
+	assert.deepEqual(
+		fixture.created.map(({ startRevision }) => startRevision),
+		[0, 0],
+	);
+});
+
+tailTest('large values suspend the watch, which stays suspended while the dashboard reads nothing', (later) => {
+	const fixture = new Fixture();
+	fixture.hasCapacity = false;
+	fixture.put(2, Buffer.alloc(2_000_000));
+	for (let i = 0; i < 10; i++) {
+		later();
+	}
+	assert.deepEqual([fixture.closes, fixture.created.length], [1, 1]);
+});
+
+tailTest('a compaction that overtakes the watch is a gap, not an error', (later) => {
+	const fixture = new Fixture();
+	fixture.receive({ canceled: true, compact_revision: longFromNumber(9) });
+	later();
+	assert.deepEqual(
+		fixture.sent.map(({ hasGap, problem }) => [hasGap, problem]),
+		[[true, '']],
+	);
 });
 
 tailTest('a reconnecting dashboard resumes from its last revision, even if nothing had changed', (later) => {
@@ -119,9 +149,10 @@ tailTest('a reconnecting dashboard resumes from its last revision, even if nothi
 });
 
 tailTest('revisions that are compacted or too many to replay are reported as a gap, once', (later) => {
-	assert.deepEqual(startAfter(7, { revision: 200, compactRevision: 100 }), { revision: 100, hasGap: true });
-	const start = startAfter(7, { revision: 1_000_000, compactRevision: 0 });
-	assert.ok(start.revision > 900_000);
+	const start = { revision: 0, hasGap: true };
+	assert.deepEqual(startAfter(7, { revision: 200, compactRevision: 8 }), start);
+	assert.deepEqual(startAfter(7, { revision: 1_000_000, compactRevision: 0 }), start);
+	assert.deepEqual(startAfter(7, { revision: 3, compactRevision: 0 }), start, 'a restored store');
 	const fixture = new Fixture(CODES.ok.code, start);
 	for (const revision of [1_000_001, 1_000_002]) {
 		fixture.put(revision);
@@ -144,10 +175,7 @@ tailTest('a large value is truncated', (later) => {
 tailTest('a user without read permission gets an error and no watch', (later) => {
 	const fixture = new Fixture(CODES.permission_denied.code);
 	later();
-	assert.deepEqual(
-		[fixture.created, fixture.sent],
-		[[], [{ rows: [], leftOut: 0, revision: 0, hasGap: false, problem: CODES.permission_denied.text }]],
-	);
+	assert.deepEqual([fixture.created, fixture.sent], [[], [{ rows: [], revision: 0, hasGap: false, problem: CODES.permission_denied.text }]]);
 });
 
 tailTest('after a permission change nothing more is sent, and the dashboard must reconnect', (later) => {
@@ -171,12 +199,4 @@ tailTest('closing the tail closes its watch', (later) => {
 	fixture.tail.close();
 	later();
 	assert.deepEqual([fixture.sent, fixture.closes], [[], 1]);
-});
-
-test('dashboard: key tail: the page keeps the newest 200 rows, each with a unique number', () => {
-	const row = { type: 'put', key: '', keyBytes: 0, version: 1, value: '', valueBytes: 0 } as const;
-	const rows = Array.from({ length: 150 }, (_, i) => ({ ...row, revision: i }));
-	const batch = { leftOut: 0, revision: 0, hasGap: false, problem: '' };
-	const seen = withBatch(withBatch(NO_TAIL, { ...batch, rows }), { ...batch, rows, leftOut: 10 });
-	assert.deepEqual([seen.rows.length, seen.total, seen.leftOut, seen.rows[0]?.number, seen.rows.at(-1)?.number], [200, 310, 10, 309, 100]);
 });

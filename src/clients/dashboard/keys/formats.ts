@@ -1,0 +1,82 @@
+/** The display formats of a value. A format adds or removes only whitespace, so numbers and strings keep their stored spelling. */
+import { orNull } from '../../../base/reason.ts';
+import { type DiffLine, diffLines } from '../../../status/line-diff.ts';
+import { type Bytes, hexOf, showEscaped, toText } from './bytes.ts';
+
+export const FORMATS = ['text', 'JSON', 'hex'] as const;
+export type Format = (typeof FORMATS)[number];
+
+const HEX_ROW = 16;
+/** The rest of a string is found by a loop, because a pattern for it overflows the stack on long strings. */
+const JSON_TOKEN = /\{\s*\}|\[\s*\]|[{}[\],:"]|[^ \t\r\n{}[\],:"]+/g;
+/** Deeper levels are indented no further, so that the output stays proportional to the input. */
+const INDENT_LEVELS_MAX = 32;
+
+export function isJson(value: Bytes): boolean {
+	return orNull(() => ({ parsed: JSON.parse(toText(value) ?? '') as unknown })) !== null;
+}
+
+/** A value that is not JSON is shown as text in that format. */
+export function showValue(value: Bytes, format: Format): string {
+	return showLines(layOut(value, format));
+}
+
+/** Compares bytes, and escapes afterward, because different bytes can have the same escaped form. */
+export function diffValues({ before, after }: { readonly before: Bytes; readonly after: Bytes }, format: Format): readonly DiffLine[] {
+	return diffLines(layOut(before, format), layOut(after, format)).map(({ kind, text }) => ({ kind, text: showLines(text) }));
+}
+
+function showLines(bytes: Bytes): string {
+	return showEscaped(bytes, '\n\t');
+}
+
+function layOut(value: Bytes, format: Format): Bytes {
+	if (format === 'hex') {
+		return hexDump(value);
+	}
+	return format === 'JSON' && isJson(value) ? indentJson(value) : value;
+}
+
+function indentJson(json: Bytes): Bytes {
+	const tokens = new RegExp(JSON_TOKEN);
+	let indented = '';
+	let depth = 0;
+	const newLine = (): string => `\n${'  '.repeat(Math.min(depth, INDENT_LEVELS_MAX))}`;
+	for (let match = tokens.exec(json); match !== null; match = tokens.exec(json)) {
+		const [token] = match;
+		if (token === '"') {
+			tokens.lastIndex = endOfString(json, match.index);
+			indented += json.slice(match.index, tokens.lastIndex);
+		} else if (token === '{' || token === '[') {
+			depth += 1;
+			indented += token + newLine();
+		} else if (token === '}' || token === ']') {
+			depth -= 1;
+			indented += newLine() + token;
+		} else if (token === ',') {
+			indented += token + newLine();
+		} else {
+			indented += token === ':' ? ': ' : token.replace(/\s/g, '');
+		}
+	}
+	return indented;
+}
+
+/** Returns the offset after the closing quote of the string that opens at `start`. */
+function endOfString(json: Bytes, start: number): number {
+	let at = start + 1;
+	while (at < json.length && json[at] !== '"') {
+		at += json[at] === '\\' ? 2 : 1;
+	}
+	return at + 1;
+}
+
+function hexDump(value: Bytes): string {
+	const rows: string[] = [];
+	for (let at = 0; at < value.length; at += HEX_ROW) {
+		const row = value.slice(at, at + HEX_ROW);
+		const hex = [...row].map(hexOf).join(' ');
+		rows.push(`${at.toString(16).padStart(6, '0')}  ${hex.padEnd(HEX_ROW * 3)} ${row.replace(/[^ -~]/g, '.')}`);
+	}
+	return rows.join('\n');
+}
