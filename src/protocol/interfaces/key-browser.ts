@@ -32,6 +32,8 @@ export interface FolderRow {
 	readonly kind: 'folder';
 	/** Ends with a slash, except in v2, where directories are sorted by their names alone. */
 	readonly key: string;
+	/** True if a v2 directory has a TTL. */
+	readonly isExpiring: boolean;
 	/** Null in v2. */
 	readonly total: KeyTotal | null;
 }

@@ -64,7 +64,7 @@ export function listKeys(view: ReadView, request: ListRequest, counting: Countin
 		if (folder !== null) {
 			const { total, cost } = totalOf(view, folder, counting);
 			scanned += cost;
-			rows.push({ kind: 'folder', key: toBase64(folder), total });
+			rows.push({ kind: 'folder', key: toBase64(folder), isExpiring: false, total });
 		}
 		lo = folder === null ? null : endOfPrefix(folder);
 	}

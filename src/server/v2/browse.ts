@@ -117,7 +117,7 @@ function listDirectory(view: ReadView, directory: Uint8Array, request: ListReque
 
 function toRow(key: string, { kind, modifiedIndex, value, expiration }: NodeRecord): ListedRow {
 	return kind === NODE_KIND.directory
-		? { kind: 'folder', key, total: null }
+		? { kind: 'folder', key, isExpiring: expiration !== 0, total: null }
 		: { kind: 'key', key, modRevision: modifiedIndex, valueBytes: value.length, isExpiring: expiration !== 0 };
 }
 

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LeaseClient } from '../../support/clients/lease-client.ts';
-import { eventually } from '../../support/eventually.ts';
+import { delay, eventually } from '../../support/eventually.ts';
 import { findCutOff } from '../../support/monitoring/dashboard-page.ts';
 import {
 	becomes,
@@ -21,6 +21,9 @@ import {
 	shows,
 	useKeysScene,
 } from '../../support/monitoring/keys-page.ts';
+
+/** Longer than the longest pause between two reads. */
+const IDLE_MS = 2_500;
 
 const scene = useKeysScene();
 
@@ -246,4 +249,20 @@ test('dashboard: keys: on a phone, the open key replaces the list, which keeps i
 	await shows(page.locator('.cards tr[data-change] td[data-title="value"]'), 'changed');
 	await page.getByRole('link', { name: 'Back to the list' }).click();
 	await rowOf(page, '000199').waitFor();
+});
+
+test('dashboard: keys: an idle page reads no keys', async () => {
+	const { page, open } = scene();
+	await open('prefix=/app/');
+	await page.locator('[data-total]').waitFor();
+	let reads = 0;
+	page.on('request', (request) => {
+		reads += /\/dashboard\/(keys|totals|history)\?/.test(request.url()) ? 1 : 0;
+	});
+	const readsInInterval = async (): Promise<number> => {
+		reads = 0;
+		await delay(IDLE_MS);
+		return reads;
+	};
+	await becomes(readsInInterval, 0);
 });

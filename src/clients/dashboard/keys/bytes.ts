@@ -1,5 +1,4 @@
 /** Keys and values as bytes, and their conversion to and from text. They are escaped only for display. The output is always text, never markup. */
-import { decodeUtf8 } from '../../../base/text-encoding.ts';
 
 /** A string with one character per byte, as `atob` returns it. Such strings sort, search and compare bytewise. */
 export type Bytes = string;
@@ -8,6 +7,8 @@ export type Bytes = string;
 const INVISIBLE = /[\p{Cc}\p{Cf}\u2028\u2029]/gu;
 const NOT_PRINTABLE_ASCII = /[^ -~]/g;
 const ESCAPE = /\\x([0-9a-f]{2})/gi;
+/** Keeps a leading byte order mark, which TextDecoder strips by default. */
+const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 /** The number of arguments that every browser accepts in one call. */
 const ARGUMENTS_MAX = 8_192;
 
@@ -41,7 +42,11 @@ export function fromText(text: string): Bytes {
 
 /** Returns null unless the bytes are valid UTF-8. */
 export function toText(bytes: Bytes): string | null {
-	return decodeUtf8(toArray(bytes));
+	try {
+		return UTF8.decode(toArray(bytes));
+	} catch {
+		return null;
+	}
 }
 
 /** Writes invisible characters as \xNN, except those in `kept`. If the bytes are not UTF-8, all but printable ASCII are written that way. */
@@ -65,6 +70,11 @@ export function parseName(typed: string): Bytes {
 /** Like `showName`, for a key in base64. */
 export function showText(base64: string): string {
 	return showName(atob(base64));
+}
+
+/** For bytes that may have been cut within a character: drops the last character unless it is ASCII, so that the rest is still UTF-8. */
+export function withoutLastCharacter(bytes: Bytes): Bytes {
+	return bytes.replace(/[\xc0-\xff][\x80-\xbf]{0,3}$/, '');
 }
 
 export function hexOf(byte: Bytes): string {

@@ -2,7 +2,7 @@
 import { useMemo } from 'preact/hooks';
 import { showBytes } from '../../../base/text/quantities.ts';
 import { Table } from '../parts/table.tsx';
-import { type Bytes, folderOf, showEscaped, showName } from './bytes.ts';
+import { type Bytes, folderOf, showEscaped, showName, withoutLastCharacter } from './bytes.ts';
 import type { Change, Model } from './model.ts';
 import { hrefOf, type Place, withKey } from './place.ts';
 
@@ -40,8 +40,7 @@ function rowOf({ number, type, revision, key, keyBytes, value, valueBytes }: Cha
 }
 
 function previewOf(value: Bytes, valueBytes: number): string {
-	// The watch may have cut the value within a character.
-	const characters = [...showEscaped(value.length < valueBytes ? value.replace(/[\xc0-\xff][\x80-\xbf]{0,3}$/, '') : value)];
+	const characters = [...showEscaped(value.length < valueBytes ? withoutLastCharacter(value) : value)];
 	const isCut = characters.length > VALUE_CHARACTERS_MAX || value.length < valueBytes;
 	return characters.slice(0, VALUE_CHARACTERS_MAX).join('') + (isCut ? `… (${showBytes(valueBytes)})` : '');
 }

@@ -1,6 +1,5 @@
 /** Creates, edits and deletes v3 and v2 keys. Each write is a compare-and-swap against the version that the user has seen. */
-import { useEffect } from 'preact/hooks';
-import { unreachable } from '../../../base/assert.ts';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { type Bytes, parseName, showName, toText } from './bytes.ts';
 import { type Draft, editOf, leave, type Outcome, type Subject, setDraft, submit } from './edits.ts';
 import { lineEndOf, withLineEnd } from './line-ends.ts';
@@ -76,6 +75,8 @@ export function DraftForm({
 	const isPending = editOf(subject).last?.outcome === 'pending';
 	const isInConflict = history !== null && !isPending && hasConflict(draft, history);
 	const current = history?.versions[0]?.modRevision ?? 0;
+	const field = useRef<HTMLTextAreaElement>(null);
+	useLayoutEffect(() => field.current?.focus(), []);
 	const save = (modRevision: number): void => void submit(subject, 'save', { key: subject.key, modRevision }).then(refresh);
 	return (
 		<div class="draft">
@@ -88,6 +89,7 @@ export function DraftForm({
 				</p>
 			)}
 			<textarea
+				ref={field}
 				aria-label="New value"
 				spellcheck={false}
 				value={draft.text}
@@ -188,7 +190,5 @@ export function describeOutcome(last: Outcome): string {
 			return `${words.failed}: ${last.message}`;
 		case 'unknown':
 			return `Outcome unknown: ${last.message}. The key may have been ${words.done.toLowerCase()}, or may still be.`;
-		default:
-			return unreachable(last);
 	}
 }

@@ -1,7 +1,6 @@
 /** The display formats of a value. A format adds or removes only whitespace, so numbers and strings keep their stored spelling. */
-import { orNull } from '../../../base/reason.ts';
 import { type DiffLine, diffLines } from '../../../status/line-diff.ts';
-import { type Bytes, hexOf, showEscaped, toText } from './bytes.ts';
+import { type Bytes, hexOf, showEscaped, toText, withoutLastCharacter } from './bytes.ts';
 
 export const FORMATS = ['text', 'JSON', 'hex'] as const;
 export type Format = (typeof FORMATS)[number];
@@ -13,12 +12,19 @@ const JSON_TOKEN = /\{\s*\}|\[\s*\]|[{}[\],:"]|[^ \t\r\n{}[\],:"]+/g;
 const INDENT_LEVELS_MAX = 32;
 
 export function isJson(value: Bytes): boolean {
-	return orNull(() => ({ parsed: JSON.parse(toText(value) ?? '') as unknown })) !== null;
+	try {
+		JSON.parse(toText(value) ?? '');
+		return true;
+	} catch {
+		return false;
+	}
 }
 
-/** A value that is not JSON is shown as text in that format. */
-export function showValue(value: Bytes, format: Format): string {
-	return showLines(layOut(value, format));
+/** Stops after about `bytesMax` bytes of the formatted value. A value that is not JSON is shown as text in that format. */
+export function showValue(value: Bytes, format: Format, bytesMax = Number.POSITIVE_INFINITY): { readonly text: string; readonly isCut: boolean } {
+	const whole = layOut(format === 'hex' ? value.slice(0, bytesMax) : value, format);
+	const isCut = whole.length > bytesMax;
+	return { text: showLines(isCut ? withoutLastCharacter(whole.slice(0, bytesMax)) : whole), isCut };
 }
 
 /** Compares bytes, and escapes afterward, because different bytes can have the same escaped form. */

@@ -1,5 +1,4 @@
 /** The key browser's requests to the member, for both keyspaces. Keys and values are base64 on the wire, and bytes in the results. */
-import { orNull } from '../../../base/reason.ts';
 import type { KeyAccess, KeyHistory, KeyListing, LeaseTtl, PrefixTotal } from '../../../protocol/interfaces/key-browser.ts';
 import { isRefusal } from '../../../status/write-refusal.ts';
 import { parseResponse } from '../data/fetch-json.ts';
@@ -118,12 +117,20 @@ function resultOf({ status, text }: Reply): WriteResult {
 	if (typeof parsed !== 'string') {
 		return { outcome: 'applied', revision: parsed.revision ?? parsed.node?.modifiedIndex ?? 0 };
 	}
-	const body = orNull(() => JSON.parse(text) as WriteBody | null);
-	if (body?.isConflict === true || V2_CONFLICTS.includes(body?.errorCode ?? 0)) {
+	if (isConflict(text)) {
 		return { outcome: 'conflict' };
 	}
 	const isRefused = (status >= HTTP.badRequest && status < HTTP.serverError) || isRefusal(parsed);
 	return { outcome: isRefused ? 'refused' : 'unknown', message: parsed };
+}
+
+function isConflict(text: string): boolean {
+	try {
+		const body = JSON.parse(text) as WriteBody;
+		return body.isConflict === true || V2_CONFLICTS.includes(body.errorCode ?? 0);
+	} catch {
+		return false;
+	}
 }
 
 async function send(path: string, init: RequestInit): Promise<Reply> {

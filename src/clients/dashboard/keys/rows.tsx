@@ -55,7 +55,9 @@ function Row({ row, place }: { readonly row: ListedRow; readonly place: Place })
 		<a
 			class={`key-row ${row.kind === 'folder' ? 'folder' : ''}`}
 			href={hrefOf(row.kind === 'folder' ? placeAt(place.keyspace, key) : withKey(place, key))}
-			title={showName(key)}
+			title={
+				row.kind === 'key' ? `${showName(key)}\nmodified at ${place.keyspace === 'v3' ? 'revision' : 'index'} ${row.modRevision}` : showName(key)
+			}
 			data-name={name}
 			{...(row.kind === 'key' && key === place.key ? { 'aria-current': 'true' as const } : {})}
 		>
@@ -63,7 +65,7 @@ function Row({ row, place }: { readonly row: ListedRow; readonly place: Place })
 				<span>{characters.slice(0, -KEPT_END_CHARACTERS).join('')}</span>
 				<span>{characters.slice(-KEPT_END_CHARACTERS).join('')}</span>
 			</span>
-			{row.kind === 'key' && row.isExpiring && <span class="tag">{place.keyspace === 'v3' ? 'lease' : 'TTL'}</span>}
+			{row.isExpiring && <span class="tag">{place.keyspace === 'v3' ? 'lease' : 'TTL'}</span>}
 			<span class="figures">{row.kind === 'key' ? showBytes(row.valueBytes) : row.total === null ? '' : showTotal(row.total)}</span>
 		</a>
 	);

@@ -7,17 +7,17 @@ import { diffValues, type Format, isJson, showValue } from './formats.ts';
 import type { History } from './model.ts';
 
 /** Laying out a longer text blocks the page noticeably, so the rest is shown only on request. */
-const SHOWN_CHARACTERS_MAX = 100_000;
+const SHOWN_BYTES_MAX = 100_000;
 const SIGNS = { added: '+', removed: '-', same: ' ' } as const;
 
 export function Value({ value, format }: { readonly value: Bytes; readonly format: Format }) {
 	const [showsAll, setShowsAll] = useState(false);
-	const { text, isNotJson } = useMemo(() => ({ text: showValue(value, format), isNotJson: format === 'JSON' && !isJson(value) }), [value, format]);
-	const isCut = !showsAll && text.length > SHOWN_CHARACTERS_MAX;
+	const { text, isCut } = useMemo(() => showValue(value, format, showsAll ? undefined : SHOWN_BYTES_MAX), [value, format, showsAll]);
+	const isNotJson = useMemo(() => format === 'JSON' && !isJson(value), [value, format]);
 	return (
 		<>
 			{isNotJson && <span class="faint"> The value is not JSON.</span>}
-			<pre class="value">{isCut ? text.slice(0, SHOWN_CHARACTERS_MAX) : text}</pre>
+			<pre class="value">{text}</pre>
 			{isCut && (
 				<p class="warn">
 					Only the beginning is shown.{' '}

@@ -31,13 +31,17 @@ test('dashboard: bytes: a place survives its URL', () => {
 test('dashboard: formats: JSON is indented as JSON.stringify does it', () => {
 	fc.assert(
 		fc.property(fc.jsonValue({ maxDepth: 5 }), (value) => {
-			assert.equal(showValue(fromText(JSON.stringify(value, null, '\t')), 'JSON'), JSON.stringify(value, null, 2));
+			assert.equal(showValue(fromText(JSON.stringify(value, null, '\t')), 'JSON').text, JSON.stringify(value, null, 2));
 		}),
 	);
 });
 
 test('dashboard: formats: JSON keeps numbers, escapes and repeated names as they are stored', () => {
-	assert.equal(showValue('{"a":1.10,"a":-0,"\\u0041\\"":[ ]}', 'JSON'), '{\n  "a": 1.10,\n  "a": -0,\n  "\\u0041\\"": []\n}');
+	assert.equal(showValue('{"a":1.10,"a":-0,"\\u0041\\"":[ ]}', 'JSON').text, '{\n  "a": 1.10,\n  "a": -0,\n  "\\u0041\\"": []\n}');
+});
+
+test('dashboard: formats: a long value is cut between characters', () => {
+	assert.deepEqual(showValue(fromText('äöü'), 'text', 5), { text: 'äö', isCut: true });
 });
 
 test('dashboard: formats: a byte differs from the text of its escape', () => {

@@ -44,7 +44,9 @@ class Store {
 			const total = { keys: live.filter((each) => each.key.startsWith(folder)).length, bytes: 0, isWhole: true };
 			rows.set(
 				folder || key,
-				folder === '' ? { kind: 'key', key, modRevision, valueBytes: 0, isExpiring: false } : { kind: 'folder', key: folder, total },
+				folder === ''
+					? { kind: 'key', key, modRevision, valueBytes: 0, isExpiring: false }
+					: { kind: 'folder', key: folder, isExpiring: false, total },
 			);
 		}
 		return { revision, isProvisional: false, rows: [...rows.values()], next, mayWrite: true };

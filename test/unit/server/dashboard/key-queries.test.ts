@@ -31,7 +31,7 @@ test('dashboard: key queries: a total that the scan cannot finish is marked as a
 	}
 	const { rows } = harness.worker.reader.read((view) => listKeys(view, parseListRequest(new URLSearchParams()), countingWith([], 2)));
 	assert.deepEqual(rows, [
-		{ kind: 'folder', key: btoa('a/'), total: { keys: 2, bytes: 5, isWhole: true } },
-		{ kind: 'folder', key: btoa('b/'), total: { keys: 2, bytes: 6, isWhole: false } },
+		{ kind: 'folder', key: btoa('a/'), isExpiring: false, total: { keys: 2, bytes: 5, isWhole: true } },
+		{ kind: 'folder', key: btoa('b/'), isExpiring: false, total: { keys: 2, bytes: 6, isWhole: false } },
 	]);
 });
