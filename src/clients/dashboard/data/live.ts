@@ -7,9 +7,15 @@ import type { ClusterEvent, ClusterWriteHistory, PastState } from '../../../prot
 import type { TailBatch } from '../../../protocol/interfaces/key-tail.ts';
 import { emptyHistory, historyFrom, type RttHistory, withRttSample } from '../../../status/rtt-history.ts';
 import { EMPTY_STREAM_STATE, rttSampleOf, type StreamState, withEvent } from '../../../status/stream-state.ts';
-import { NO_TAIL, type TailState, withBatch } from '../keys/tail-state.ts';
 import { fetchJson } from './fetch-json.ts';
 import { listenWhileVisible } from './stream.ts';
+
+/** A watch on a key prefix. */
+export interface Tail {
+	/** Returns the stream's parameters `tail` and `after`. Called for every connection attempt. */
+	readonly parameters: () => URLSearchParams;
+	readonly onBatch: (batch: TailBatch) => void;
+}
 
 export interface Live extends StreamState {
 	/** Seconds since the last event, or 0 if an event arrived within the last SILENT_SECONDS. */
@@ -20,9 +26,8 @@ export interface Live extends StreamState {
 	readonly rttHistory: RttHistory | null;
 	/** Null until the history has been fetched. */
 	readonly writeHistory: ClusterWriteHistory | null;
-	readonly tail: TailState;
-	/** Starts tailing the keys with this base64 prefix. Pass null to stop. */
-	readonly follow: (prefix: string | null) => void;
+	/** Replaces the stream's watch. Null means none. */
+	readonly follow: (replace: (current: Tail | null) => Tail | null) => void;
 }
 
 const SILENT_SECONDS = 3;
@@ -36,16 +41,13 @@ export function useLive(): Live {
 	const [writeHistory, setWriteHistory] = useState<ClusterWriteHistory | null>(null);
 	const [silentSeconds, setSilentSeconds] = useState(0);
 	const [isDisconnected, setDisconnected] = useState(false);
-	const [followed, follow] = useState<string | null>(null);
-	const [tail, setTail] = useState<TailState>(NO_TAIL);
+	const [followed, follow] = useState<Tail | null>(null);
 	useEffect(() => {
 		let newest = streamState;
 		let newestHistory = rttHistory;
 		let isFetchingHistory = false;
 		let fetchedAt = 0;
-		let newestTail = NO_TAIL;
 		let receivedAt = performance.now();
-		setTail(NO_TAIL);
 		const show = (): void => {
 			if (!document.hidden) {
 				setStreamState(newest);
@@ -77,12 +79,9 @@ export function useLive(): Live {
 			}
 			show();
 		};
-		const onTail = (data: string): void => {
-			newestTail = withBatch(newestTail, JSON.parse(data) as TailBatch);
-			setTail(newestTail);
-		};
+		const onTail = (data: string): void => followed?.onBatch(JSON.parse(data) as TailBatch);
 		const unsubscribe = listenWhileVisible({
-			address: () => (followed === null ? 'events' : `events?${new URLSearchParams({ tail: followed, after: String(newestTail.revision) })}`),
+			address: () => (followed === null ? 'events' : `events?${followed.parameters()}`),
 			resumed: () => {
 				receivedAt = performance.now();
 			},
@@ -95,5 +94,5 @@ export function useLive(): Live {
 			clearInterval(clock);
 		};
 	}, [followed]);
-	return { ...streamState, rttHistory, writeHistory, tail, follow, silentSeconds, isDisconnected };
+	return { ...streamState, rttHistory, writeHistory, follow, silentSeconds, isDisconnected };
 }
