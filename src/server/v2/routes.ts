@@ -17,6 +17,7 @@ import type { MemberChanges } from '../members/member-changes.ts';
 import { auditedRoutes, auditResponse } from './audit-trail.ts';
 import { handleAuth } from './auth/auth-route.ts';
 import { type Requirement, V2Authorizer, type V2AuthorizerOptions, type V2AuthorizerPorts, type V2Passwords } from './auth/authorizer.ts';
+import { BROWSE_PATH, handleBrowse } from './browse.ts';
 import { clusterIdOf } from './cluster-view.ts';
 import { discoveryServiceRoute } from './discovery-service.ts';
 import { handleKeys, type V2Options } from './keys.ts';
@@ -155,6 +156,8 @@ export function handleV2(request: IncomingMessage, response: ServerResponse, por
 		handleMembers({ request, response, worker, authorizer, changes, subpath: location.path.slice(MEMBERS.length).replace(/^\//, '') });
 	} else if (isBelow(location.path, AUTH)) {
 		handleAuth({ request, response, worker, authorizer, passwords, subpath: location.path.slice(AUTH.length) });
+	} else if (isBelow(location.path, BROWSE_PATH)) {
+		handleBrowse({ request, response, worker, authorizer, subpath: location.path.slice(BROWSE_PATH.length) });
 	} else if (location.path === '/v2/machines') {
 		handleMachines(request, response, worker);
 	} else {
