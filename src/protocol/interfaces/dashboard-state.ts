@@ -386,38 +386,6 @@ export interface PastState extends LeaderRttHistory {
 	readonly writes: ClusterWriteHistory;
 }
 
-export interface KeyRow {
-	/** Base64. */
-	readonly key: string;
-	readonly createRevision: number;
-	readonly modRevision: number;
-	readonly version: number;
-	readonly lease: string;
-	/** Base64. Null if the value was not requested or is too large to display. */
-	readonly value: string | null;
-	readonly valueBytes: number;
-}
-
-/** One level of the key tree: the names under `prefix`, up to and including the next separator. */
-export interface KeyListing {
-	readonly revision: number;
-	/** Base64. The requested prefix, extended up to the first point at which the key tree branches. */
-	readonly prefix: string;
-	readonly folders: readonly { readonly prefix: string }[];
-	readonly keys: readonly KeyRow[];
-	/** The base64 key at which the next page starts, or null on the last page. */
-	readonly next: string | null;
-}
-
-/** Totals for one page of the keys under a prefix. */
-export interface KeyTotals {
-	readonly keys: number;
-	/** Size of the keys and values. */
-	readonly bytes: number;
-	/** The base64 key at which the next page starts, or null on the last page. */
-	readonly next: string | null;
-}
-
 /** Space usage and write rates under a prefix, by folder (server/dashboard/space-route.ts). */
 export interface SpaceListing {
 	readonly revision: number;
@@ -440,23 +408,6 @@ export interface SpaceFolder {
 	readonly rate: number;
 	/** True if the totals include subfolders that were too small to be counted separately. */
 	readonly isJoined: boolean;
-}
-
-export interface KeySearch {
-	readonly keys: readonly KeyRow[];
-	/** Number of keys scanned. */
-	readonly passed: number;
-	readonly next: string | null;
-}
-
-export interface KeyHistory {
-	readonly revision: number;
-	readonly compactRevision: number;
-	/** Newest first. */
-	readonly versions: readonly KeyRow[];
-	readonly isWhole: boolean;
-	/** For values longer than this, only the size is reported. */
-	readonly valueBytesMax: number;
 }
 
 /** What a client requests along with the BackupState: nothing, a backup, or a backup that ends a pause by starting a new history. */
