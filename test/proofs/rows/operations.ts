@@ -135,6 +135,13 @@ export const OPERATIONS: ProveGroup = {
 			environment: {},
 			release: { minutes: 1.8, isOptional: true },
 		},
+		'key-browser': {
+			shows:
+				"the dashboard's Keys view equals the store after random writes, compactions and restarts; with 100,000 keys and 500 changes per second it pages to the last key within bounded memory, and reports how long keystrokes take",
+			files: ['test/cluster/key-browser/random.test.ts', 'test/cluster/key-browser/busy-prefix.test.ts'],
+			environment: { ROUNDS: '60', KEYS: '100000', BUSY_SECONDS: '30' },
+			release: { minutes: 2.5, isOptional: true },
+		},
 		dns: {
 			shows:
 				'DNS fails for five minutes under load: no link is dropped, no election starts, and no request fails; without DNS, members also reconnect, send snapshots, verify certificates and stop cleanly. Needs root',
