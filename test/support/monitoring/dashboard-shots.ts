@@ -63,7 +63,9 @@ try {
 		await page.keyboard.press(String(VIEWS.indexOf(view) + 1));
 		await page.locator('main h2').first().waitFor();
 		if (view === 'keys') {
-			await page.locator('tr[data-folder="web/"]', { hasText: /\d (Ki)?B/ }).waitFor();
+			await page.locator('.key-row[data-name="web/"]').click();
+			await page.locator('.key-row[data-name="3"]').click();
+			await page.getByLabel('show as').selectOption('JSON');
 		}
 		if (view === 'space') {
 			await page.locator('tr[data-folder="/jobs/"], tr[data-folder="jobs/"]').waitFor();
