@@ -15,6 +15,9 @@ export interface FolderTotal {
 	readonly isJoined: boolean;
 }
 
+/** A folder without keys is listed while it has at least this many changes per second. */
+const RATE_MIN = 0.05;
+
 /** In `folders`, each folder must come after its parent. */
 export function totalsOf(folders: readonly Folder[]): readonly FolderTotal[] {
 	const positions = new Map(folders.map((folder, at) => [folder, at]));
@@ -39,7 +42,8 @@ export function totalsOf(folders: readonly Folder[]): readonly FolderTotal[] {
 
 /**
  * Lists the tracked folders (key prefixes; see folders.ts) under a given prefix, with their usage.
- * Returns at most `limit` rows: the prefix itself, then the largest folders under it, each after its parent. Returns null if the usage is unknown.
+ * Returns at most `limit` rows: the prefix itself, then the folders with the largest share of its bytes or of its changes. They are sorted by size,
+ * each after its parent. Returns null if the usage is unknown.
  * That happens if the prefix is not a tracked folder and the enclosing folder has keys of its own, which may or may not match the prefix.
  */
 export function listFolders(totals: readonly FolderTotal[], prefix: Uint8Array, limit: number): readonly FolderTotal[] | null {
@@ -57,11 +61,14 @@ export function listFolders(totals: readonly FolderTotal[], prefix: Uint8Array, 
 	const sumOf = (figure: 'keys' | 'bytes' | 'rate'): number => parts.reduce((sum, each) => sum + each[figure], 0);
 	const top = isFolder ? first : { prefix, parent: -1, keys: sumOf('keys'), bytes: sumOf('bytes'), rate: sumOf('rate'), isJoined: false };
 	const positions = new Map([[enclosing, 0]]);
+	// No folder has a higher share than its parent, so the parent of a listed folder is listed too.
+	const shareOf = ({ bytes, rate }: FolderTotal): number => Math.max(bytes / Math.max(1, top.bytes), rate < RATE_MIN ? 0 : rate / top.rate);
 	const inside = totals
-		.map((total, at) => ({ total, at }))
-		.filter(({ total, at }) => at !== enclosing && total.keys > 0 && beginsWith(total.prefix, prefix))
-		.sort((a, b) => b.total.bytes - a.total.bytes || a.at - b.at)
-		.slice(0, limit - 1);
+		.map((total, at) => ({ total, at, share: shareOf(total) }))
+		.filter(({ total, at }) => at !== enclosing && (total.keys > 0 || total.rate >= RATE_MIN) && beginsWith(total.prefix, prefix))
+		.sort((a, b) => b.share - a.share || a.at - b.at)
+		.slice(0, limit - 1)
+		.sort((a, b) => b.total.bytes - a.total.bytes || a.at - b.at);
 	for (const [i, { at }] of inside.entries()) {
 		positions.set(at, i + 1);
 	}

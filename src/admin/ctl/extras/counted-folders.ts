@@ -12,6 +12,10 @@ export interface CountedFolders {
 }
 
 const SLASH = 0x2f;
+/** Lower rates are not shown. */
+export const RATE_MIN = 0.05;
+/** A folder gives way to a subfolder that has this share of its changes, because that one is more specific. */
+const DOMINANT_SHARE = 0.9;
 
 /** Fetches the counters for `prefix`. Returns null if they are missing or incomplete, if the server is not quorate, or if the request fails. */
 export async function readCounted(session: Session, prefix: Buffer): Promise<CountedFolders | null> {
@@ -34,16 +38,26 @@ export function ratesOf(counted: CountedFolders | null): Rates {
 	return new Map(counted?.folders.map(({ prefix, rate }) => [prefix, rate]));
 }
 
+/** Returns the subfolders with the most changes, busiest first. Their size does not matter: a queue may be empty most of the time. */
+export function busiestOf(counted: CountedFolders | null, rowsMax: number): readonly SpaceFolder[] {
+	const folders = counted?.folders ?? [];
+	const dominated = new Set(folders.filter(({ parent, rate }) => rate >= DOMINANT_SHARE * (folders[parent]?.rate ?? 0)).map(({ parent }) => parent));
+	return folders
+		.filter(({ rate }, at) => at > 0 && rate >= RATE_MIN && !dominated.has(at))
+		.sort((a, b) => b.rate - a.rate)
+		.slice(0, rowsMax);
+}
+
 /** Returns the root row, which is the innermost folder that contains all keys. size-tree.ts chooses the same root for a scan. */
 export function rowsOf({ folders }: CountedFolders, options: { readonly depth: number; readonly rowsMax: number }): SizeRow {
 	const children = new Map<number, number[]>();
 	// The server also counts prefixes that do not end in a slash. Skip them, and attach their children to the enclosing folder.
 	const nearest: number[] = [];
-	for (const [at, { prefix, parent }] of folders.entries()) {
+	for (const [at, { prefix, parent, keys }] of folders.entries()) {
 		const isFolder = at === 0 || Buffer.from(prefix, 'base64').at(-1) === SLASH;
 		const enclosing = nearest[parent] ?? 0;
 		nearest.push(isFolder ? at : enclosing);
-		if (isFolder && at > 0) {
+		if (isFolder && at > 0 && keys > 0) {
 			children.set(enclosing, [...(children.get(enclosing) ?? []), at]);
 		}
 	}

@@ -2,6 +2,7 @@
  * The `du` command: shows the space used by the keys and values under each prefix. For a small range, it scans the keys, which lets it list the
  * largest ones. For a large range, it uses the member's per-prefix usage counters if they are available.
  */
+import { beginsWith } from '../../../base/bytes.ts';
 import { showRate, showBytes as showSize } from '../../../base/text/quantities.ts';
 import { bar, countFormatter } from '../bars.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
@@ -11,9 +12,14 @@ import { ProgressBar } from '../progress-bar.ts';
 import { rawBytes } from '../raw-text.ts';
 import { Terminal } from '../terminal.ts';
 import { numberBetween, optionalArgument, wantsJson } from './arguments.ts';
-import { type Rates, ratesOf, readCounted, rowsOf } from './counted-folders.ts';
+import { type Column, tableOf } from './columns.ts';
+import { busiestOf, RATE_MIN, type Rates, ratesOf, readCounted, rowsOf } from './counted-folders.ts';
 import { countTotal, newestRevision, readKeys } from './keyspace.ts';
 import { type SizeOptions, type SizeRow, SizeTree } from './size-tree.ts';
+
+interface BusyFolder extends Pick<SizeRow, 'prefix' | 'keys' | 'bytes'> {
+	readonly changesPerSecond: number;
+}
 
 const SLASH = 0x2f;
 const DEPTH_MAX = 32;
@@ -23,8 +29,11 @@ const BAR_COLUMNS = 10;
 const READ_KEYS_MAX = 10_000;
 const READ_BYTES_MAX = 32 * 2 ** 20;
 const CHANGES = 'CHANGES/s';
-/** Rates below this many changes per second are left blank. */
-const RATE_MIN = 0.05;
+const BUSIEST_COLUMNS: readonly Column<BusyFolder>[] = [
+	{ title: CHANGES, isNumber: true, cell: ({ changesPerSecond }) => showRate(changesPerSecond) },
+	{ title: 'KEYS', isNumber: true, cell: ({ keys }) => count(keys) },
+	{ title: 'BUSIEST PREFIXES', cell: ({ prefix }) => showBytes(prefix) },
+];
 
 export async function du(context: Context): Promise<void> {
 	const { flags, session, out } = context;
@@ -46,13 +55,31 @@ export async function du(context: Context): Promise<void> {
 	const revision = isCounted ? counted.revision : numberBetween(flags, 'rev', 0, newest) || newest;
 	const options = { separator: separator[0] ?? 0, depth, rowsMax };
 	const whole = isCounted ? rowsOf(counted, options) : await scan(context, prefix, revision, options);
+	const busiest = busiestOf(counted, rowsMax).map(({ prefix, keys, bytes, rate }) => ({
+		prefix: Buffer.from(prefix, 'base64'),
+		keys,
+		bytes,
+		changesPerSecond: rate,
+	}));
 	if (isJson) {
-		out.line(JSON.stringify({ revision, ...toJson(whole, rates) }));
+		out.line(JSON.stringify({ revision, ...toJson(whole, rates), busiest: busiest.map((each) => ({ ...each, prefix: toJsonBytes(each.prefix) })) }));
 	} else {
 		showTree(context, whole, rates);
 		out.line(
 			`${count(whole.keys)} ${whole.keys === 1 ? 'key' : 'keys'} at revision ${revision}. Older revisions also use space until they are compacted.`,
 		);
+		showBusiest(context, whole, busiest);
+	}
+}
+
+/** The tree is chosen by size. This table is added if the tree lacks one of the busiest folders. */
+function showBusiest({ out }: Context, whole: SizeRow, busiest: readonly BusyFolder[]): void {
+	const shownIn = (row: SizeRow): readonly string[] => [keyOf(row), ...row.rows.flatMap(shownIn)];
+	const shown = new Set(shownIn(whole));
+	if (busiest.some((folder) => !shown.has(keyOf(folder)) && !beginsWith(whole.prefix, folder.prefix))) {
+		const terminal = new Terminal(out.stream);
+		const [head = '', ...rows] = tableOf(BUSIEST_COLUMNS, busiest).map((line) => terminal.fit(line));
+		out.lines(['', terminal.paint('strong', head), ...rows]);
 	}
 }
 
@@ -117,6 +144,6 @@ function toJson(row: SizeRow, rates: Rates): object {
 	return { prefix: toJsonBytes(prefix), isFolder, keys, bytes, ...changes, rows: rows.map((each) => toJson(each, rates)), others };
 }
 
-function keyOf({ prefix }: SizeRow): string {
+function keyOf({ prefix }: Pick<SizeRow, 'prefix'>): string {
 	return Buffer.from(prefix).toString('base64');
 }

@@ -1,6 +1,7 @@
 /** A treemap of folders (key prefixes). Area shows size, and color shows write rate. A click opens a folder, and Backspace opens the parent. */
 import { useEffect, useRef } from 'preact/hooks';
 import { showBytes, showRate } from '../../../base/text/quantities.ts';
+import { shortenMiddle } from '../../../base/text/shorten.ts';
 import type { SpaceFolder } from '../../../protocol/interfaces/dashboard-state.ts';
 import { addressOf, percentEncode } from '../data/route.ts';
 import { fromBase64, showText, toBase64 } from '../keys/bytes.ts';
@@ -31,8 +32,11 @@ const MARGIN = 3;
 /** The minimum size, in pixels, of a tile that shows nested tiles. */
 const PARENT_WIDTH_MIN = 90;
 const PARENT_HEIGHT_MIN = 60;
-const NAMED_WIDTH_MIN = 34;
-const NAMED_HEIGHT_MIN = 18;
+/** The measures of a label, in pixels. They follow from space.css. */
+const CHARACTER_WIDTH = 7.8;
+const LINE_HEIGHT = 20;
+const LABEL_PADDING = 12;
+const NAME_CHARACTERS_MIN = 4;
 const DRAWN_MIN = 3;
 
 export function SpaceMap({ folders, at, parentHref }: MapProps) {
@@ -77,7 +81,6 @@ export function SpaceMap({ folders, at, parentHref }: MapProps) {
 function TileLink({ tile: { part, box, name, hasChildren } }: { readonly tile: Tile }) {
 	const { keys, bytes, rate } = part;
 	const details = `${showBytes(bytes)}, ${keys} ${keys === 1 ? 'key' : 'keys'}, ${showRate(rate)} changes/s`;
-	const isNamed = box.width >= NAMED_WIDTH_MIN && box.height >= NAMED_HEIGHT_MIN;
 	return (
 		<a
 			class={`tile heat-${heatOf(rate)}${hasChildren ? ' around' : ''}`}
@@ -86,12 +89,24 @@ function TileLink({ tile: { part, box, name, hasChildren } }: { readonly tile: T
 			aria-label={`${name}: ${details}`}
 			style={{ left: `${box.left}px`, top: `${box.top}px`, width: `${box.width}px`, height: `${box.height}px` }}
 		>
-			{isNamed && (
-				<>
-					<span class="key">{name}</span> <span>{showBytes(bytes)}</span>
-				</>
-			)}
+			<Label name={name} size={showBytes(bytes)} box={box} lines={hasChildren ? 1 : Math.floor(box.height / LINE_HEIGHT)} />
 		</a>
+	);
+}
+
+/** A size is shown whole or not at all, and a name is shortened visibly, because a number that is cut off reads as another number. */
+function Label({ name, size, box, lines }: { readonly name: string; readonly size: string; readonly box: Box; readonly lines: number }) {
+	const characters = Math.floor((box.width - LABEL_PADDING) / CHARACTER_WIDTH);
+	if (lines < 1 || characters < Math.min(NAME_CHARACTERS_MIN, name.length)) {
+		return null;
+	}
+	const isOneLine = name.length + 1 + size.length <= characters;
+	return (
+		<>
+			<span class="key">{shortenMiddle(name, characters)}</span>
+			{isOneLine && <span> {size}</span>}
+			{!isOneLine && lines > 1 && size.length <= characters && <div>{size}</div>}
+		</>
 	);
 }
 
@@ -122,8 +137,8 @@ export function keyOf({ prefix, isRemainder }: Part): string {
 }
 
 /** Links to the folder's own treemap, or to the Keys view if it has no subfolders. */
-export function hrefOf({ prefix, at }: Part): string {
-	return addressOf(at === null ? 'keys' : 'space', { prefix: percentEncode(fromBase64(prefix)) });
+export function hrefOf({ prefix, at }: Part, sort = ''): string {
+	return addressOf(at === null ? 'keys' : 'space', { prefix: percentEncode(fromBase64(prefix)), sort: at === null ? '' : sort });
 }
 
 /** Returns the name relative to the parent folder. */

@@ -11,6 +11,9 @@ export interface Part extends Totals {
 	readonly isRemainder: boolean;
 }
 
+/** A part without keys is shown while it has this many changes per second. The listed rates are rounded, so a remainder is inexact. */
+const BUSY_RATE_MIN = 0.5;
+
 /** Returns the parts, largest first. */
 export function partsOf(folders: readonly SpaceFolder[], at: number): readonly Part[] {
 	const whole = folders[at];
@@ -25,21 +28,15 @@ export function partsOf(folders: readonly SpaceFolder[], at: number): readonly P
 		(left, { keys, bytes, rate }) => ({ keys: left.keys - keys, bytes: left.bytes - bytes, rate: Math.max(0, left.rate - rate) }),
 		whole,
 	);
-	const last: readonly Part[] = remainder.keys > 0 ? [{ ...remainder, prefix: whole.prefix, at: null, isRemainder: true }] : [];
+	const last: readonly Part[] =
+		remainder.keys > 0 || remainder.rate >= BUSY_RATE_MIN ? [{ ...remainder, prefix: whole.prefix, at: null, isRemainder: true }] : [];
 	return [...parts, ...last].sort((a, b) => b.bytes - a.bytes);
 }
 
-/** Returns the index of the deepest folder that contains all keys of the root, `folders[0]`. Folders without subfolders are not considered. */
-export function innermost(folders: readonly SpaceFolder[]): number {
-	let at = 0;
-	for (
-		let only = partsOf(folders, at)[0];
-		only !== undefined && only.at !== null && only.keys === folders[at]?.keys;
-		only = partsOf(folders, at)[0]
-	) {
-		at = only.at;
-	}
-	return at;
+/** Returns the index of the deepest folder that has all keys and changes of the root, `folders[0]`. Folders without subfolders are not considered. */
+export function innermost(folders: readonly SpaceFolder[], at = 0): number {
+	const [only, other] = partsOf(folders, at);
+	return only !== undefined && only.at !== null && other === undefined ? innermost(folders, only.at) : at;
 }
 
 export const HEAT_STEPS: readonly number[] = [0.1, 1, 10, 100, 1_000];

@@ -5,14 +5,15 @@ import type { ClusterState, SpaceFolder, SpaceListing } from '../../../protocol/
 import { fetchJson } from '../data/fetch-json.ts';
 import { addressOf, percentDecode, percentEncode, type RouteParams } from '../data/route.ts';
 import { Breadcrumbs } from '../keys/breadcrumbs.tsx';
-import { fromBase64, toBase64 } from '../keys/bytes.ts';
+import { fromBase64, showText, toBase64 } from '../keys/bytes.ts';
+import { Choice } from '../parts/choice.tsx';
 import { Table } from '../parts/table.tsx';
 import { hrefOf, keyOf, nameOf, SpaceMap } from './map.tsx';
 import { HEAT_STEPS, innermost, partsOf } from './parts.ts';
 
 interface SpaceProps {
 	readonly state: ClusterState;
-	/** `prefix` is percent-encoded as in data/route.ts. */
+	/** `prefix` is percent-encoded as in data/route.ts. `sort` is `changes`, or absent for the order by size. */
 	readonly params: RouteParams;
 }
 
@@ -25,7 +26,7 @@ const COLUMNS = [
 	{ title: 'changes/s', isNumber: true },
 ];
 
-export function SpaceView({ state, params: { prefix = '' } }: SpaceProps) {
+export function SpaceView({ state, params: { prefix = '', sort = '' } }: SpaceProps) {
 	const requested = toBase64(percentDecode(prefix));
 	const listing = useSpace(requested);
 	return (
@@ -42,11 +43,12 @@ export function SpaceView({ state, params: { prefix = '' } }: SpaceProps) {
 				<>
 					<Breadcrumbs view="space" prefix={requested} />
 					<p>
-						These keys are counted as part of their parent folder. <a href={addressOf('keys', { prefix })}>Browse the keys</a>
+						This prefix has no totals of its own. Its keys are counted in the enclosing folder.{' '}
+						<a href={addressOf('keys', { prefix })}>Browse the keys</a>
 					</p>
 				</>
 			) : (
-				<Folders folders={listing.folders} isWhole={listing.isWhole} used={usedBytes(state, prefix)} />
+				<Folders folders={listing.folders} isWhole={listing.isWhole} used={usedBytes(state, listing.folders[0]?.prefix)} sort={sort} />
 			)}
 		</>
 	);
@@ -76,16 +78,17 @@ interface FoldersProps {
 	readonly isWhole: boolean;
 	/** Bytes used by the whole store, or null if only one prefix is shown. */
 	readonly used: number | null;
+	readonly sort: string;
 }
 
-function Folders({ folders, isWhole, used }: FoldersProps) {
+function Folders({ folders, isWhole, used, sort }: FoldersProps) {
 	// At the root, descend past folders that have only one child. If the user selected a prefix, show exactly that folder.
 	const at = folders[0]?.prefix === '' ? innermost(folders) : 0;
 	const whole = folders[at];
-	if (whole === undefined || whole.keys === 0) {
-		return <p>{isWhole ? 'There are no keys.' : 'Counting keys…'}</p>;
-	}
 	const parts = partsOf(folders, at);
+	if (whole === undefined || parts.length === 0) {
+		return <NoKeys prefix={whole?.prefix ?? ''} isWhole={isWhole} />;
+	}
 	return (
 		<>
 			<Breadcrumbs view="space" prefix={whole.prefix} />
@@ -96,15 +99,16 @@ function Folders({ folders, isWhole, used }: FoldersProps) {
 					`The store uses ${showBytes(used)} after compression, including indexes and old revisions that have not been compacted.`}
 				{!isWhole && <strong class="warn">Still counting: the totals are incomplete.</strong>}
 			</p>
-			<SpaceMap folders={folders} at={at} parentHref={addressOf('space', { prefix: parentOf(whole.prefix) })} />
-			<Legend />
+			{whole.bytes > 0 && <SpaceMap folders={folders} at={at} parentHref={addressOf('space', { prefix: parentOf(whole.prefix), sort })} />}
+			{whole.bytes > 0 && <Legend />}
+			<Orders prefix={folders[0]?.prefix ?? ''} sort={sort} />
 			<Table
 				columns={COLUMNS}
-				rows={parts.map((part) => ({
+				rows={(sort === 'changes' ? parts.toSorted((a, b) => b.rate - a.rate) : parts).map((part) => ({
 					key: keyOf(part),
 					data: { folder: nameOf(part, whole) },
 					cells: [
-						<a key="link" class="key" href={hrefOf(part)}>
+						<a key="link" class="key" href={hrefOf(part, sort)}>
 							{nameOf(part, whole)}
 						</a>,
 						showBytes(part.bytes),
@@ -118,10 +122,42 @@ function Folders({ folders, isWhole, used }: FoldersProps) {
 	);
 }
 
+function NoKeys({ prefix, isWhole }: { readonly prefix: string; readonly isWhole: boolean }) {
+	if (!isWhole) {
+		return <p>Counting keys…</p>;
+	}
+	return prefix === '' ? (
+		<p>There are no v3 keys.</p>
+	) : (
+		<>
+			<Breadcrumbs view="space" prefix={prefix} />
+			<p>
+				No key starts with <span class="key">{showText(prefix)}</span>.
+			</p>
+		</>
+	);
+}
+
+/** Links instead of column heads, because a narrow screen shows no heads. */
+function Orders({ prefix, sort }: { readonly prefix: string; readonly sort: string }) {
+	const hrefWith = (order: string): string => addressOf('space', { prefix: percentEncode(fromBase64(prefix)), sort: order });
+	return (
+		<p class="row">
+			Sort by
+			<Choice href={hrefWith('')} isCurrent={sort !== 'changes'}>
+				size
+			</Choice>
+			<Choice href={hrefWith('changes')} isCurrent={sort === 'changes'}>
+				changes
+			</Choice>
+		</p>
+	);
+}
+
 function Legend() {
 	return (
 		<p class="legend faint">
-			Changes per second:
+			Changes per second, averaged over about 30 seconds:
 			{[0, ...HEAT_STEPS].map((from, heat) => (
 				<span key={from}>
 					<span class={`swatch heat-${heat}`} /> {heat === 0 ? `below ${HEAT_STEPS[0]}` : `${from} or more`}
@@ -152,7 +188,7 @@ function useSpace(prefix: string): SpaceListing | string | null {
 	return listing;
 }
 
-function usedBytes({ members }: ClusterState, prefix: string): number | null {
+function usedBytes({ members }: ClusterState, prefix = ''): number | null {
 	return prefix === '' ? (members.find(({ isSelf }) => isSelf)?.state?.usedBytes ?? null) : null;
 }
 
