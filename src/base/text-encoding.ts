@@ -16,6 +16,12 @@ export function decodeUtf8(bytes: Uint8Array): string | null {
 	return orNull(() => strictDecoder.decode(bytes));
 }
 
+/** Decodes UTF-8. If the bytes are not UTF-8, all but printable ASCII is written as in `\xfe`, so that different bytes do not look alike. */
+export function bytesAsText(bytes: Uint8Array): string {
+	const escaped = (byte: number): string => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : `\\x${byte.toString(16).padStart(2, '0')}`);
+	return decodeUtf8(bytes) ?? Array.from(bytes, escaped).join('');
+}
+
 export function decodeTextFile(bytes: Uint8Array): DecodedText {
 	const encoding = encodingOf(bytes);
 	// Without this check, ASCII text in UTF-16 would be misread, because it is also valid UTF-8.

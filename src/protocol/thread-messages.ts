@@ -1,5 +1,5 @@
 /** The messages that threads broadcast to each other, outside the actors' channels. They are copied by structured clone. */
-import type { BackupState, OverloadState, SlowLists } from './interfaces/dashboard-state.ts';
+import type { BackupState, MethodCounts, OverloadState, SlowLists } from './interfaces/dashboard-state.ts';
 import type { LogLevel } from './interfaces/logger.ts';
 
 export type LoggingMessage = { readonly kind: 'set_level'; readonly level: LogLevel } | { readonly kind: 'reopen' };
@@ -41,7 +41,17 @@ export type TimeChange = readonly [key: string, atLeast: number, amount: number]
 /** The requests that one worker admitted and rejected, by tenant name. */
 export type TenantRequests = ReadonlyMap<string, Readonly<Record<'requests' | 'refused', number>>>;
 
-export type PrefixCounts = ReadonlyMap<string, Readonly<Record<'reads' | 'writes', number>>>;
+/** The recent requests of one client for one key prefix, estimated from a sample. */
+export interface SampledRate {
+	/** Null if it is hidden. */
+	readonly client: string | null;
+	/** Null if the requests neither read nor write keys. */
+	readonly access: 'read' | 'write' | null;
+	readonly isV2: boolean;
+	/** Empty if the requests have no key, or if it is hidden. */
+	readonly prefix: string;
+	readonly perSecond: number;
+}
 
 /** The bytes that clients sent and received in the last few seconds. */
 export interface Traffic {
@@ -53,11 +63,11 @@ export interface Traffic {
 /** The client activity that one API worker has seen. */
 export interface Activity {
 	readonly slow: SlowLists;
-	/** Request counts by client address since startup. */
-	readonly callers: ReadonlyMap<string, number>;
+	readonly requests: readonly MethodCounts[];
+	readonly sampled: readonly SampledRate[];
+	/** True if `slow` and `sampled` lack the keys and clients of v2. */
+	readonly isV2Hidden: boolean;
 	readonly traffic: Traffic;
-	/** The request counts by key prefix, one element per API worker. */
-	readonly prefixes: readonly PrefixCounts[];
 	readonly overload: OverloadState | null;
 	/** The backup status. Null except on the leader's first API worker. */
 	readonly backups: BackupState | null;

@@ -1,14 +1,18 @@
 /** Builds the page's state from the event stream: the latest cluster state, and each member's recent metric scrapes for charts and rates. */
 
-import { readSamples, type Samples, type Scrape } from '../base/text/metric-lines.ts';
-import type { ClusterEvent, ClusterState, MemberRow, MemberState, ReportedState } from '../protocol/interfaces/dashboard-state.ts';
+import { readSamples, type Samples, type Scrape, withLatest } from '../base/text/metric-lines.ts';
+import type { ClusterEvent, ClusterState, MemberRow, MemberState, ReportedState, RequestCounts } from '../protocol/interfaces/dashboard-state.ts';
 import type { RttSample } from './rtt-history.ts';
+
+export interface MemberScrape extends Scrape {
+	readonly requests?: RequestCounts | undefined;
+}
 
 export interface StreamState {
 	/** The members' `metrics` are empty here, because they are parsed into `scrapes`. */
 	readonly state: ClusterState | null;
-	/** The last minute of each member's metrics, oldest first. Older scrapes are kept if fewer than SCRAPES_MIN would remain. */
-	readonly scrapes: ReadonlyMap<string, readonly Scrape[]>;
+	/** The last minute of each member's metrics since its start, oldest first. Older scrapes are kept if fewer than SCRAPES_MIN would remain. */
+	readonly scrapes: ReadonlyMap<string, readonly MemberScrape[]>;
 	/** Each member's latest samples. Most events carry only the metric lines that changed, which are merged into these samples. */
 	readonly samples: ReadonlyMap<string, Samples>;
 }
@@ -29,20 +33,27 @@ export function leaderOf({ members }: Pick<ClusterState, 'members'>): MemberRow 
 /** Applies one event. `now` is from performance.now(). */
 export function withEvent(before: StreamState, { isWhole, ...event }: ClusterEvent, now: number): StreamState {
 	const samples = new Map<string, Samples>();
-	const scrapes = new Map<string, readonly Scrape[]>();
+	const scrapes = new Map<string, readonly MemberScrape[]>();
 	const members = event.members.map((row): MemberRow => {
 		const reported = row.state;
 		const memberSamples = readSamples(reported?.metrics ?? [], isWhole ? undefined : before.samples.get(row.id));
-		const scrape = reported === null || row.isStale ? [] : [{ at: now - row.ageMs, samples: memberSamples }];
+		const known = before.scrapes.get(row.id) ?? [];
+		const all = reported === null || row.isStale ? known : withReport(known, reported, { at: now - row.ageMs, samples: memberSamples });
 		samples.set(row.id, memberSamples);
-		scrapes.set(row.id, recentOf([...(before.scrapes.get(row.id) ?? []), ...scrape], now));
+		scrapes.set(row.id, recentOf(all, now));
 		return { ...row, state: reported === null ? null : mergeState(reported, before.state?.members.find(({ id }) => id === row.id)?.state ?? null) };
 	});
 	const state = { ...event, members };
 	return { state, samples, scrapes };
 }
 
-function recentOf(scrapes: readonly Scrape[], now: number): readonly Scrape[] {
+/** An event repeats the last report of a member that is a little late. As a new scrape, that report would show a second without any work. */
+function withReport(scrapes: readonly MemberScrape[], { startedAt, requests }: ReportedState, scrape: Scrape): readonly MemberScrape[] {
+	const isRepeated = requests !== undefined && requests.uptimeMs === scrapes.at(-1)?.requests?.uptimeMs;
+	return isRepeated ? scrapes : withLatest(scrapes, { ...scrape, startedAt, requests });
+}
+
+function recentOf(scrapes: readonly MemberScrape[], now: number): readonly MemberScrape[] {
 	const recent = scrapes.filter(({ at }) => now - at < WINDOW_MILLISECONDS);
 	return recent.length < SCRAPES_MIN ? scrapes.slice(-SCRAPES_MIN) : recent;
 }

@@ -1,29 +1,17 @@
 /** Formats bytes for terminals and JSON, and fits text to a width. Escapes control characters, so that data cannot move the cursor or hide text. */
-import { decodeUtf8 } from '../../base/text-encoding.ts';
+import { escapeControls } from '../../base/text/escape-controls.ts';
+import { bytesAsText, decodeUtf8 } from '../../base/text-encoding.ts';
+
+export { escapeControls };
 
 /** Text, or base64 if the bytes are not valid UTF-8. The JSON gateway uses the same form with ?encoding=utf8. */
 export type JsonBytes = string | { readonly base64: string };
 
-/** Control characters, Unicode line separators and bidirectional marks. */
-const CONTROLS = /[\p{Cc}\u2028\u2029\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]/gu;
-const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t', '\0': '\\0' };
 const WIDE = /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Emoji_Presentation}\u3000-\u303f\uff01-\uff60]/u;
 const ZERO_WIDTH = /\p{M}|\u200d/u;
 
 export function showBytes(bytes: Uint8Array): string {
-	const text = decodeUtf8(bytes);
-	if (text !== null) {
-		return escapeControls(text);
-	}
-	let shown = '';
-	for (const byte of bytes) {
-		shown += byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : `\\x${byte.toString(16).padStart(2, '0')}`;
-	}
-	return shown;
-}
-
-export function escapeControls(text: string): string {
-	return text.replace(CONTROLS, (character) => SHORT[character] ?? `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`);
+	return escapeControls(bytesAsText(bytes));
 }
 
 export function toJsonBytes(bytes: Uint8Array): JsonBytes {

@@ -16,10 +16,20 @@ export interface Scrape {
 	/** The time of the scrape, on the performance.now() clock. */
 	readonly at: number;
 	readonly samples: Samples;
+	/** When the process started, in Unix milliseconds. Present if a series of scrapes can span a restart. */
+	readonly startedAt?: number;
 }
 
 const KEY = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})?$/;
 const LABEL = /(\w+)="((?:\\.|[^"\\])*)"/g;
+/** The threads of a process compute slightly different start times. */
+const START_MILLISECONDS_MAX = 250;
+
+/** Appends a scrape to a series. Counters begin at zero again after a restart, so a restart begins a new series. */
+export function withLatest<Each extends Scrape>(series: readonly Each[], scrape: Each): readonly Each[] {
+	const hasRestarted = Math.abs((scrape.startedAt ?? 0) - (series.at(-1)?.startedAt ?? 0)) > START_MILLISECONDS_MAX;
+	return hasRestarted ? [scrape] : [...series, scrape];
+}
 
 /** Returns a copy of `before`, updated with the metric lines in `lines`. A line with the value 0 removes its sample. */
 export function readSamples(lines: readonly string[], before: Samples = new Map()): Samples {
@@ -90,6 +100,15 @@ export function increases(from: Scrape, to: Scrape, metric: string, pick: (label
 		}
 	}
 	return sums;
+}
+
+/** Returns a counter's increase per second from the first to the last scrape, or null if they span no time. */
+export function rateOf(scrapes: readonly Scrape[], metric: string): number | null {
+	const [first, last] = [scrapes[0], scrapes.at(-1)];
+	if (first === undefined || last === undefined || last.at <= first.at) {
+		return null;
+	}
+	return (MILLISECONDS_PER_SECOND * (increases(first, last, metric, () => '').get('') ?? 0)) / (last.at - first.at);
 }
 
 /** Works like Prometheus's histogram_quantile, from the first to the last scrape. Returns milliseconds, or null if there were no observations. */

@@ -61,12 +61,28 @@ export interface ElectionState {
 	readonly transfer?: LeaderPlacementView['transfers'][number]['reason'];
 }
 
-/** A slow unary call. */
+/** The requests for one method that a member has finished since it started. */
+export interface MethodCounts {
+	/** See metered-methods.ts. */
+	readonly method: string;
+	/** By their duration, in the buckets of FINISHED_BOUNDS (base/call-meter.ts). Not cumulative, and without trailing zeros. */
+	readonly counts: readonly number[];
+	readonly failed: number;
+}
+
+export interface RequestCounts {
+	/** When the counts were taken. */
+	readonly uptimeMs: number;
+	readonly methods: readonly MethodCounts[];
+}
+
+/** A slow request. */
 export interface SlowCall {
 	/** Start time, in Unix milliseconds. */
 	readonly at: number;
+	/** The time until the last byte of the response. */
 	readonly milliseconds: number;
-	/** `/etcdserverpb.KV/Put` */
+	/** `/etcdserverpb.KV/Put` or `v2/PUT` */
 	readonly method: string;
 	/** The first key in the request, or empty if there is none. */
 	readonly key: string;
@@ -74,7 +90,7 @@ export interface SlowCall {
 	readonly client: string;
 	/** Trace ID in 32 hex digits, taken from the caller's W3C traceparent or generated. */
 	readonly trace: string;
-	/** The gRPC status code. */
+	/** The gRPC status code, or the closest one for a v2 request. */
 	readonly status: number;
 	readonly requestBytes: number;
 	readonly responseBytes: number;
@@ -97,13 +113,14 @@ export interface SlowLists {
 /** A client address with a high request rate. */
 export interface CallerState {
 	readonly address: string;
-	/** Requests of all kinds, averaged over the last few seconds. */
+	/** Requests of all kinds, averaged over the last ten seconds. */
 	readonly perSecond: number;
 }
 
 /** A key prefix, with the fractions (0 to 1) of this member's reads and writes that access it. Estimated by sampling. */
 export interface PrefixState {
 	readonly prefix: string;
+	readonly isV2?: boolean;
 	readonly reads: number;
 	readonly writes: number;
 }
@@ -264,12 +281,16 @@ export interface MemberState {
 	readonly lastRefusal?: string;
 	readonly progress: readonly ProgressState[];
 	readonly elections: readonly ElectionState[];
-	/** The top entries of /debug/slow on the reporting API worker. */
+	/** The top entries of /debug/slow. */
 	readonly slow: SlowLists;
-	/** The busiest clients of the reporting API worker, busiest first. */
+	/** The busiest clients, busiest first. */
 	readonly callers: readonly CallerState[];
 	/** The busiest prefixes, reported in the same way as `callers`. */
 	readonly prefixes: readonly PrefixState[];
+	/** Present if `slow`, `callers` and `prefixes` lack all requests, because the user is not root, or those of v2, because v2 auth protects them. */
+	readonly hidden?: 'all' | 'v2';
+	/** Absent in the report of a member of 0.9.0. */
+	readonly requests?: RequestCounts | undefined;
 	/** Present on a leader with scheduled backups. */
 	readonly backups?: BackupState;
 	/** Null if there is no migration or it is done. Absent for a user without the root role. */

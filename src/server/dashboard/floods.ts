@@ -55,7 +55,7 @@ export class Floods {
 	find(members: readonly MemberRow[]): readonly Flood[] {
 		const floods = members.flatMap(({ id, ageMs, state }): readonly Flood[] => {
 			const [first] = state?.callers ?? [];
-			const allPerSecond = (state?.callers ?? []).reduce((sum, { perSecond }) => sum + perSecond, 0);
+			const allPerSecond = Math.round((state?.callers ?? []).reduce((sum, { perSecond }) => sum + perSecond, 0));
 			// A flooded member is slow to report, so reports up to AGE_MILLISECONDS_MAX old are accepted.
 			if (ageMs > AGE_MILLISECONDS_MAX || first === undefined || first.perSecond < Math.max(REQUESTS_PER_SECOND_MIN, SHARE_MIN * allPerSecond)) {
 				return [];

@@ -16,9 +16,8 @@ import type { MemberRecord } from '../../state/members/record.ts';
 import { list } from '../../state/members/table.ts';
 import { blockersOf, type Migration, readMigration } from '../../state/migration/record.ts';
 import { isV2Exposed } from '../auth/v2-exposure.ts';
-import { busiestPrefixes } from '../diagnostics/busy-prefixes.ts';
+import { busiestCallers, busiestPrefixes } from '../diagnostics/request-sampler.ts';
 import { mergeActivity } from './activity.ts';
-import { BusyCallers } from './busy-callers.ts';
 import { CpuWait, SHORTAGE_MILLISECONDS } from './cpu-wait.ts';
 import type { LoadReport, OwnLoad } from './own-load.ts';
 import { type Pace, sleep } from './pace.ts';
@@ -81,7 +80,8 @@ const LATE_RTT_FACTOR = 3;
 /** Caps the p99-based threshold, so that a high p99 cannot hide a stall. For distant members, the cap is LATE_RTT_FACTOR_FAR times the p99. */
 const LATE_MILLISECONDS = 300;
 const LATE_RTT_FACTOR_FAR = 1.5;
-const SLOW_MAX = 10;
+/** As many as the dashboard and `top` show, because one member may have all of the slowest requests. */
+const SLOW_MAX = 20;
 
 interface MigrationInputs {
 	readonly lag: number | null;
@@ -95,7 +95,6 @@ export class OwnState {
 	#report: Promise<MemberState | null> | null = null;
 	/** When the latest report was completed, or infinity while one is being built. */
 	#reportedAt = Number.NEGATIVE_INFINITY;
-	readonly #callers = new BusyCallers();
 	readonly #cpuWait = new CpuWait();
 	#throttledBefore = 0;
 	/** This member's position in the stagger order, as of the last report. */
@@ -203,8 +202,10 @@ export class OwnState {
 			progress: progress.map(({ slot, match, isActive }) => ({ id: idOf(slot), match, isActive })),
 			elections: this.#elections(members),
 			slow: firstOf(activity.slow),
-			callers: this.#callers.sample(activity.callers, performance.now()),
-			prefixes: busiestPrefixes(activity.prefixes),
+			callers: busiestCallers(activity.sampled),
+			prefixes: busiestPrefixes(activity.sampled),
+			requests: { uptimeMs: Math.round(process.uptime() * 1_000), methods: activity.requests },
+			...(activity.isV2Hidden ? { hidden: 'v2' } : {}),
 			...(backups === null ? {} : { backups }),
 			migration: migrationStateOf(readMigration(view), {
 				lag: activity.migrationLag,

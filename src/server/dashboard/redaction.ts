@@ -39,6 +39,7 @@ const SHOWN_FIELDS = [
 	'elections',
 	'placement',
 	'metrics',
+	'requests',
 ] as const;
 
 export function redact({ clusterId, at, writes, members: rows, alerts, causes }: ClusterState, scrapes: Scrapes): ClusterState {
@@ -51,7 +52,7 @@ export function redact({ clusterId, at, writes, members: rows, alerts, causes }:
 
 function redactMember(state: MemberState): MemberState {
 	const shown = Object.fromEntries(SHOWN_FIELDS.map((name) => [name, state[name]])) as Pick<MemberState, (typeof SHOWN_FIELDS)[number]>;
-	return { ...shown, slow: { minute: [], hour: [] }, callers: [], prefixes: [] };
+	return { ...shown, slow: { minute: [], hour: [] }, callers: [], prefixes: [], hidden: 'all' };
 }
 
 /** Every user may see that a member is flooded, but not by which client. */

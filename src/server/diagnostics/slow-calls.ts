@@ -1,5 +1,5 @@
 /**
- * The slow request log of one API worker. Keeps the slowest unary calls of the last minute and hour, with a latency breakdown for writes. Also logs
+ * The slow request log of one API worker. Keeps the slowest calls of the last minute and hour, with a latency breakdown for writes. Also logs
  * etcd's "request stats" line for calls slower than --warning-unary-request-duration, or for all calls at debug level.
  */
 import { must } from '../../base/assert.ts';
@@ -9,9 +9,7 @@ import { parseTraceparent } from '../../base/traceparent.ts';
 import type { SlowCall, SlowLists } from '../../protocol/interfaces/dashboard-state.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { StageTimes, WriteTimes } from '../../protocol/interfaces/write-stages.ts';
-import type { MeteredMethod } from '../grpc/call-metrics.ts';
-import { decoded } from '../grpc/service-context.ts';
-import { RPCS, type RpcPath } from '../rpc-table.ts';
+import { keyOf, type ObservedMethod } from './observed-methods.ts';
 
 export interface SlowCallOptions {
 	/** --warning-unary-request-duration */
@@ -36,8 +34,8 @@ const SAMPLES_PER_SECOND = 10;
 /** Maximum log lines per second. Lines over the limit are dropped and counted. */
 const LINES_PER_SECOND = 100;
 const TRACE_BYTES = 16;
-const KEY_BYTES_MAX = 128;
-const TEXT = new TextDecoder();
+/** Each list is kept in parts that cover this fraction of its time. */
+const PART_FRACTION = 1 / 3;
 
 /** Merges the lists of several API workers. */
 export function mergeSlowLists(lists: readonly SlowLists[]): SlowLists {
@@ -54,7 +52,7 @@ export class SlowCalls implements CallObserver {
 	samples = SAMPLES_PER_SECOND;
 	readonly #options: SlowCallOptions;
 	readonly #ports: SlowCallPorts;
-	readonly #paths = new Map<CallMeter, RpcPath>();
+	readonly #paths = new Map<CallMeter, ObservedMethod['path']>();
 	readonly #minute = new SlowestCalls(MINUTE);
 	readonly #hour = new SlowestCalls(HOUR);
 	#lines = 0;
@@ -67,7 +65,7 @@ export class SlowCalls implements CallObserver {
 		this.#ports = ports;
 	}
 
-	watch(methods: readonly MeteredMethod[]): void {
+	watch(methods: readonly ObservedMethod[]): void {
 		for (const { path, meter } of methods) {
 			this.#paths.set(meter, path);
 			meter.watch = this;
@@ -125,13 +123,13 @@ export class SlowCalls implements CallObserver {
 		}
 	}
 
-	#describe(meter: CallMeter, request: Uint8Array, { seconds, status, responseBytes, remoteAddress, metadata }: EndedCall): SlowCall {
+	#describe(meter: CallMeter, request: Uint8Array, { seconds, status, requestBytes, responseBytes, remoteAddress, metadata }: EndedCall): SlowCall {
 		const method = must(this.#paths.get(meter) ?? null, 'call ended on an unregistered meter');
 		const milliseconds = seconds * MILLISECONDS_PER_SECOND;
 		const trace = parseTraceparent(metadata('traceparent'))?.trace ?? this.#ports.randomHex(TRACE_BYTES);
 		const at = this.#ports.wallClock() - milliseconds;
 		const key = keyOf(method, request);
-		return { at, milliseconds, method, key, client: remoteAddress, trace, status, requestBytes: request.length, responseBytes, stages: null };
+		return { at, milliseconds, method, key, client: remoteAddress, trace, status, requestBytes, responseBytes, stages: null };
 	}
 
 	/** Uses the format of etcd's unary interceptor. The request content is limited to the key, so that values and passwords stay out of the log. */
@@ -164,18 +162,17 @@ function toMilliseconds({ queue, flush, quorum, apply, answer }: StageTimes): No
 	return { queue: toMs(queue), flush: toMs(flush), quorum: toMs(quorum), apply: toMs(apply), answer: toMs(answer) };
 }
 
-/** Returns the first key of an etcdserverpb.KV request. Returns "" if the request has no key or is for another service. */
-function keyOf(path: RpcPath, request: Uint8Array): string {
-	const find = path.startsWith('/etcdserverpb.KV/') ? RPCS[path].keys : undefined;
-	const key = find === undefined ? null : decoded(() => find(request))?.[0]?.key;
-	return key ? TEXT.decode(key.subarray(0, KEY_BYTES_MAX)) + (key.length > KEY_BYTES_MAX ? '…' : '') : '';
-}
-
-/** A bounded list of the slowest calls in a time window. */
+/**
+ * A bounded list of the slowest calls in a time window. Calls compete only within a part of the window. In a single list, the calls of one stall would
+ * keep out all others for the whole window, and leave it empty when they expire.
+ */
 class SlowestCalls {
 	readonly #spanMilliseconds: number;
 	readonly #callsMax: number;
+	/** The current part, slowest first. */
 	#calls: SlowCall[] = [];
+	#partBegan: number | null = null;
+	#earlier: readonly SlowCall[] = [];
 
 	constructor({ spanMilliseconds, callsMax }: { readonly spanMilliseconds: number; readonly callsMax: number }) {
 		this.#spanMilliseconds = spanMilliseconds;
@@ -187,9 +184,15 @@ class SlowestCalls {
 		return this.#calls.length < this.#callsMax ? 0 : (this.#calls.at(-1)?.milliseconds ?? 0);
 	}
 
+	/** The distances are absolute, because the clock may be set back. */
 	expire(now: number): void {
-		// After the clock is set back, calls that are dated in the future would keep newer calls out of the list.
-		this.#calls = this.#calls.filter(({ at }) => Math.abs(now - at) < this.#spanMilliseconds);
+		this.#partBegan ??= this.#calls[0]?.at ?? now;
+		if (Math.abs(now - this.#partBegan) >= PART_FRACTION * this.#spanMilliseconds) {
+			this.#earlier = [...this.#earlier, ...this.#calls];
+			this.#calls = [];
+			this.#partBegan = now;
+		}
+		this.#earlier = this.#earlier.filter(({ at, milliseconds }) => Math.abs(now - at - milliseconds) < this.#spanMilliseconds);
 	}
 
 	add(call: SlowCall): void {
@@ -202,6 +205,6 @@ class SlowestCalls {
 
 	/** Slowest first. */
 	list(): readonly SlowCall[] {
-		return this.#calls;
+		return [...this.#earlier, ...this.#calls].sort((a, b) => b.milliseconds - a.milliseconds).slice(0, this.#callsMax);
 	}
 }

@@ -5,6 +5,7 @@ import { parseTraceparent } from '../../base/traceparent.ts';
 import type { CallTraces } from '../../protocol/interfaces/call-traces.ts';
 import type { WriteTimes } from '../../protocol/interfaces/write-stages.ts';
 import type { MeteredMethod } from '../grpc/call-metrics.ts';
+import { RPCS } from '../rpc-table.ts';
 
 export interface TracedCallPorts {
 	readonly traces: CallTraces;
@@ -46,7 +47,7 @@ export function traceCalls(methods: readonly MeteredMethod[], { traces, stages, 
 	};
 	// The floor is zero, so that every call is observed. Calls are sampled by trace context or at random, regardless of latency.
 	const observer = { floorSeconds: 0, samples: 1, ended: onEnded };
-	for (const { meter } of methods) {
+	for (const { meter } of methods.filter(({ path }) => RPCS[path].shape === 'unary')) {
 		meter.watch = observer;
 	}
 }

@@ -2,10 +2,10 @@
 import type { WriteObserver } from '../../base/call-meter.ts';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { GRPC } from '../../base/error-codes.ts';
+import { WRITE_METHODS } from '../../protocol/interfaces/metered-methods.ts';
 import type { WriteTotals } from '../../protocol/write-history.ts';
-import type { MeteredMethod } from '../grpc/call-metrics.ts';
+import type { ObservedMethod } from './observed-methods.ts';
 
-const WRITE_METHODS: ReadonlySet<string> = new Set(['/etcdserverpb.KV/Put', '/etcdserverpb.KV/DeleteRange', '/etcdserverpb.KV/Txn']);
 /** A request that fails with one of these is itself at fault, so it shows nothing about the cluster. As in grpc-go, `internal` means malformed. */
 const CLIENT_FAULTS: ReadonlySet<number> = new Set([
 	GRPC.invalidArgument,
@@ -30,7 +30,7 @@ export class WriteMeter implements WriteObserver {
 		this.#report = report;
 	}
 
-	watch(methods: readonly MeteredMethod[]): void {
+	watch(methods: readonly ObservedMethod[]): void {
 		for (const { meter } of methods.filter(({ path }) => WRITE_METHODS.has(path))) {
 			meter.writes = this;
 		}

@@ -47,6 +47,8 @@ export class GatewayCall implements RpcCall, RpcStream {
 	#mayWrite = true;
 	/** The request of a unary call, kept for slow-call diagnostics. */
 	#request: Uint8Array | null = null;
+	/** The call's status, from its end until its last byte is written. */
+	#unsentStatus: number | null = null;
 	#responseBytes = 0;
 	#whenSent: (() => void) | null = null;
 	#whenDrained: (() => void) | null = null;
@@ -92,6 +94,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 			this.#count(response.length);
 			this.#finish(GRPC.ok);
 			this.#writer.message(response);
+			this.#awaitSent();
 		}
 	}
 
@@ -99,6 +102,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 		this.sendStreamed(message);
 		if (!this.#isOver) {
 			this.#finish(GRPC.ok);
+			this.#awaitSent();
 		}
 	}
 
@@ -138,6 +142,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 		if (!this.#isOver) {
 			this.#finish(status);
 			this.#writer.end(this.#ports.caller.explain({ status, message }));
+			this.#awaitSent();
 		}
 	}
 
@@ -225,6 +230,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 			this.#finish(status);
 			this.#events?.canceled();
 		}
+		this.#recordSent(this.#writer.hasUnwritten ? status : null);
 	}
 
 	/** Timers have millisecond resolution, so a timeout below 1 ms expires immediately. */
@@ -247,14 +253,28 @@ export class GatewayCall implements RpcCall, RpcStream {
 		if (this.#timer !== null) {
 			clearTimeout(this.#timer);
 		}
-		const meter = this.#method?.meter;
-		const seconds = (performance.now() - this.#begunAt) / MILLISECONDS_PER_SECOND;
-		meter?.end(status, seconds, this.#mayWrite);
-		if (this.#request !== null && meter?.isObserved(seconds) === true) {
+		this.#unsentStatus = status;
+		this.#method?.meter?.end(status, this.#seconds, this.#mayWrite);
+	}
+
+	#awaitSent(): void {
+		this.#writer.afterward(() => this.#recordSent(null));
+	}
+
+	/** `failure` is the status of a response that was cut short. */
+	#recordSent(failure: number | null): void {
+		const status = this.#unsentStatus;
+		if (status !== null) {
 			const metadata = (name: string): string | null => this.metadata(name) ?? this.metadata(`grpcgateway-${name}`);
-			meter.watch?.ended(meter, this.#request, { seconds, status, responseBytes: this.#responseBytes, remoteAddress: this.remoteAddress, metadata });
+			const call = { request: this.#request, remoteAddress: this.remoteAddress, metadata };
+			this.#unsentStatus = null;
+			this.#request = null;
+			this.#method?.meter?.finish(call, failure ?? status, this.#seconds, this.#responseBytes);
 		}
-		this.#request = null;
+	}
+
+	get #seconds(): number {
+		return (performance.now() - this.#begunAt) / MILLISECONDS_PER_SECOND;
 	}
 
 	#count(bytes: number): void {

@@ -52,6 +52,8 @@ export class ResponseWriter {
 	#isWritable = true;
 	/** Bytes of the messages that were written since the sink last accepted more. */
 	#aheadBytes = 0;
+	/** The number of queued messages whose last page has not been written. */
+	#unwritten = 0;
 
 	constructor(options: WriterOptions, ports: WriterPorts) {
 		this.#options = options;
@@ -60,6 +62,10 @@ export class ResponseWriter {
 
 	get queuedMessages(): number {
 		return this.#queue?.length ?? 0;
+	}
+
+	get hasUnwritten(): boolean {
+		return this.#unwritten > 0;
 	}
 
 	/** Returns false to signal backpressure. */
@@ -93,14 +99,20 @@ export class ResponseWriter {
 			};
 			this.#queue.add({ bytes, isBuffered, read, close: () => {} });
 		}
+		this.#unwritten += 1;
 		this.#queue.add(message);
 	}
 
 	end(failure: Failure): void {
+		this.afterward(() => this.#ports.sink.end(failure));
+	}
+
+	/** Runs `work` after the queued messages, or at once if there are none. */
+	afterward(work: () => void): void {
 		if (this.#queue === null) {
-			this.#ports.sink.end(failure);
+			work();
 		} else {
-			this.#queue.afterward(() => this.#ports.sink.end(failure));
+			this.#queue.afterward(work);
 		}
 	}
 
@@ -132,6 +144,7 @@ export class ResponseWriter {
 			sink.announce?.(this.#measuredBytes);
 			this.#measuredBytes = 0;
 		}
+		this.#unwritten -= position.isLast ? 1 : 0;
 		if (text !== '') {
 			this.#isWritable = sink.part(text, position.isLast);
 		}

@@ -3,6 +3,7 @@
 import { assert } from '../../base/assert.ts';
 import { CallMeter } from '../../base/call-meter.ts';
 import { WATCH_REQUEST_MILLISECONDS } from '../../base/limits.ts';
+import { LASTING_METHODS } from '../../protocol/interfaces/metered-methods.ts';
 import type { RpcMethod, RpcServices } from '../../protocol/interfaces/rpc-engine.ts';
 import type { SnapshotExports } from '../../protocol/interfaces/snapshot-exports.ts';
 import type { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
@@ -68,7 +69,7 @@ export function createServices(context: ServiceContext, { changes, access, snaps
 	const methods = new Map<string, RpcMethod>();
 	const metered: MeteredMethod[] = [];
 	for (const [path, method] of Object.entries(served) as [RpcPath, ServedMethod][]) {
-		const meter = new CallMeter(timesOf(path));
+		const meter = new CallMeter(timesOf(path), LASTING_METHODS.has(path));
 		metered.push(meteredMethod(path, meter));
 		const gated = new Gate(path, gatePorts).wrap(method);
 		const isPaced = path === '/etcdserverpb.Watch/Watch' && gated.shape === 'stream';

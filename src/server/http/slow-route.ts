@@ -1,5 +1,5 @@
 /**
- * GET /debug/slow (not in etcd): the slowest unary calls of the last minute and hour on all API workers, as JSON. The output reveals keys and
+ * GET /debug/slow (not in etcd): the slowest requests of the last minute and hour on all API workers, as JSON. The output reveals keys and
  * clients, so the route requires root while auth is enabled. The `lane` field is the ID of the API worker that responded.
  */
 import type { SlowLists } from '../../protocol/interfaces/dashboard-state.ts';

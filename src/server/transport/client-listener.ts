@@ -13,7 +13,7 @@ import { H2RpcEngine, type RpcEngineOptions } from './http2/rpc-engine.ts';
 export interface ClientListenersOptions {
 	/** Those without URLs are not opened. */
 	readonly listeners: readonly ListenerOptions[];
-	/** `pools`, `callers` and `refused` also apply to HTTP/1.1. */
+	/** `pools`, `traffic` and `refused` also apply to HTTP/1.1. */
 	readonly transport: Omit<RpcEngineOptions, 'readMilliseconds' | 'handshakeMilliseconds' | 'protocolViolated'>;
 }
 
@@ -46,18 +46,17 @@ const PINGS_REMEDY = "raise the client's keepalive time, or lower --grpc-keepali
 /** Rejects with a FatalError if any URL cannot be bound. In that case no listener is left open. */
 export async function openClientListeners(options: ClientListenersOptions, ports: ClientListenersPorts): Promise<ClientListeners> {
 	const { services, gate, logger } = ports;
-	const { pools, callers, refused } = options.transport;
+	const { pools, traffic, refused } = options.transport;
 	const engine = new H2RpcEngine({ ...options.transport, ...HTTP2_TIMEOUTS, protocolViolated: violationReporter(logger) }, services);
 	const http1Options = { ...HTTP1_TIMEOUTS, pools, changeArriving: engine.changeArriving };
 	const listenerPorts: ListenerPorts = {
 		openHttp1: ({ handle, handleUpgrade }) =>
 			new ClientHttp1({ ...http1Options, handleUpgrade }, (request, response) => {
-				callers?.add(addressOf(request.socket), 1);
-				callers?.traffic.track(request.socket);
+				traffic?.track(request.socket);
 				handle(request, response);
 			}),
 		acceptHttp2: (socket, { grpc, http, origins }) => {
-			callers?.traffic.track(socket);
+			traffic?.track(socket);
 			engine.accept(socket, http === null ? null : new HttpStreams(socket, http, !grpc), origins);
 		},
 		requestRefused: refusalReporter(logger, refused),

@@ -32,8 +32,8 @@ import type { HttpRoute } from '../http/router.ts';
 import { hasInvitations, type JoinPorts, joinRoute } from '../members/join-route.ts';
 import type { MemberChanges } from '../members/member-changes.ts';
 import type { WorkerAccess } from './access/worker-access.ts';
-import type { Callers } from './callers.ts';
 import { type ClientListenersOptions, MESSAGE_OVERHEAD_BYTES, openClientListeners, serveRoutes } from './client-listener.ts';
+import type { ConnectionTraffic } from './connection-traffic.ts';
 import type { KeepAlive } from './http2/connection.ts';
 import { type OverloadWatch, watchOverload } from './overload.ts';
 
@@ -76,7 +76,7 @@ export interface FrontEndPorts extends Omit<ServicePorts, 'later' | 'randomId'> 
 	/** Authentication and authorization. */
 	readonly account: WorkerAccess;
 	/** Counts requests per address. */
-	readonly callers: Callers;
+	readonly traffic: ConnectionTraffic;
 	/** All API workers of the member, which must share one `clock`. */
 	readonly workers: WorkerGroup;
 	readonly changes: MemberChanges;
@@ -182,14 +182,14 @@ function listenersOf(options: FrontEndOptions, { client, monitoring, joining }: 
 
 function transportOf(
 	options: FrontEndOptions,
-	{ account, callers }: FrontEndPorts,
+	{ account, traffic }: FrontEndPorts,
 ): Omit<ClientListenersOptions['transport'], 'messageBytesMax' | 'pools'> {
 	return {
 		maxConcurrentStreams: options.maxConcurrentStreams,
 		refused: (from, what, text) => auditRejectedOrigin(account.audit, { from, what }, text),
 		namesByCertificate: options.namesByCertificate,
 		unreadBytesMax: options.memory.unread,
-		callers,
+		traffic,
 		keepAlive: options.keepAlive,
 	};
 }

@@ -15,7 +15,7 @@ import { WorkerSnapshotExports } from '../../storage/etcd/snapshot-exports.ts';
 import { heldPath } from '../../storage/fs/held-directories.ts';
 import type { ApiContext } from '../wiring.ts';
 import { openWorkerAccess } from './access/worker-access.ts';
-import { Callers } from './callers.ts';
+import { ConnectionTraffic } from './connection-traffic.ts';
 import type { FrontEnd, FrontEndPorts } from './front-end.ts';
 import { openApiFrontEnd } from './front-end.ts';
 
@@ -26,7 +26,7 @@ export async function prepareClientPort(context: ApiContext) {
 	const { config, workerId, facts, worker, workers, readers, peers, offload, scrape, logger } = context;
 	const snapshots = new WorkerSnapshotExports({ directory: heldPath(config.dataDir, 'spool'), workerId }, { store: readers, offload, logger });
 	const account = await openWorkerAccess(config.auth, { worker, offload, logger, workers, clock: processClock, key: facts.passwordKey });
-	const ports = { worker, workers, pools: context.pools, account, callers: new Callers(), snapshots, scrape, logger, clock: processClock };
+	const ports = { worker, workers, pools: context.pools, account, traffic: new ConnectionTraffic(), snapshots, scrape, logger, clock: processClock };
 	const options = { ...frontEndOptions(context), tls: await TlsMaterial.openIfSecured(config.clientTls, logger), peerTls: peers.tls };
 	const listen = async (features: Features): Promise<FrontEnd> => {
 		// SO_REUSEPORT would let a second member listen on the same port without an error. The main thread has already checked that the ports are
@@ -43,7 +43,7 @@ export async function prepareClientPort(context: ApiContext) {
 		}
 		return frontEnd;
 	};
-	return { account, callers: ports.callers, listen };
+	return { account, traffic: ports.traffic, listen };
 }
 
 /** Workers share client ports through SO_REUSEPORT. URLs for which that is impossible, such as Unix sockets, are served only by worker 0. */

@@ -4,10 +4,8 @@
  */
 
 import type { IncomingMessage } from 'node:http';
-import type { WriteObserver } from '../../base/call-meter.ts';
-import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import type { ReadView } from '../../base/engine.ts';
-import { CODES, codeRow, GRPC } from '../../base/error-codes.ts';
+import { CODES } from '../../base/error-codes.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { MemoryPool } from '../../protocol/interfaces/memory-pool.ts';
@@ -41,8 +39,6 @@ export interface V2Options {
 	readonly writeRouting: WriteRouting;
 	/** Counts reads for /v2/stats. */
 	readonly reads: ReadCounts;
-	/** Measures writes for the dashboard. */
-	readonly writes: WriteObserver;
 	/** Schedules large directory listings in time slices. */
 	readonly listings: ResponseScheduler;
 	/** The output pool, for large listings. */
@@ -262,11 +258,7 @@ function mutate(exchange: Admitted): void {
 		sendKeyError(exchange, { error: 'invalid_form', cause: CODES.request_too_large.text });
 	} else if (isAccepted(exchange, mutate)) {
 		const isShort = worker.disk.isShort && exchange.request.method !== 'DELETE';
-		const began = performance.now();
-		const measure = (code: number): void =>
-			options.writes.ended(codeRow(code)?.grpc ?? GRPC.unknown, (performance.now() - began) / MILLISECONDS_PER_SECOND);
 		const done = (code: number, result: Uint8Array): void => {
-			measure(code);
 			if (code === CODES.ok.code) {
 				sendTreeResult(exchange, result);
 			} else {
@@ -284,7 +276,6 @@ function mutate(exchange: Admitted): void {
 					writer.propose(COMMAND_KIND.v2, body, forResponse(exchange.response, done));
 				}
 			} else {
-				measure(CODES.disk_short.code);
 				sendRaftError(exchange, CODES.disk_short.code);
 			}
 		};

@@ -1,18 +1,17 @@
 /** Connects the v2 API to an API worker. */
 
-import type { WriteObserver } from '../../base/call-meter.ts';
 import { requestMillisecondsOf } from '../../config/ticks.ts';
 import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
 import { isV2Exposed } from '../auth/v2-exposure.ts';
 import type { ApiContext } from '../wiring.ts';
 import { repeat } from '../wiring.ts';
-import { V2ResponseCounts } from './response-counts.ts';
+import type { V2RequestMeters } from './request-meters.ts';
 import type { V2RoutesPorts } from './routes.ts';
 import { v2Routes } from './routes.ts';
 
-type OpenV2Ports = Pick<V2RoutesPorts, 'changes' | 'account' | 'forwarding'> & { readonly writes: WriteObserver };
+type OpenV2Ports = Pick<V2RoutesPorts, 'changes' | 'account' | 'forwarding'> & { readonly meters: V2RequestMeters };
 
-export function openV2({ config, worker, workers, readers, pools }: ApiContext, { writes, ...ports }: OpenV2Ports) {
+export function openV2({ config, worker, workers, readers, pools }: ApiContext, { meters, ...ports }: OpenV2Ports) {
 	const { namesByCertificate, v2AnonymousAccess: anonymousAccess } = config.auth;
 	const sizes = () => ({ ...readers.sizes(), v2Bytes: readers.v2Bytes() });
 	const quota = { quotaBytes: config.quotaBackendBytes, apiWorkers: config.apiWorkers, sizes };
@@ -24,11 +23,9 @@ export function openV2({ config, worker, workers, readers, pools }: ApiContext, 
 		requestMilliseconds: requestMillisecondsOf(config),
 		namesByCertificate,
 		anonymousAccess,
-		writes,
 	};
 	const routes = v2Routes({ ...ports, worker, workers, later: fairQueue.later, quota, pool: pools.output }, options);
-	const responses = new V2ResponseCounts();
-	return { routes: routes.map((route) => responses.counted(route)), metrics: () => responses.metrics() };
+	return { routes: routes.map((route) => meters.metered(route)), metrics: () => meters.metrics() };
 }
 
 /** Polls, because API workers are not notified when auth is enabled. */

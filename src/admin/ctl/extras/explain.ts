@@ -1,12 +1,13 @@
 /** The `explain` command: breaks down the latency of the slowest request, or of one selected by its key or trace ID. */
 import type { ClusterState, SlowLists } from '../../../protocol/interfaces/dashboard-state.ts';
+import { hiddenNote, type MemberCall, slowestOf } from '../../../status/client-load.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { Terminal } from '../terminal.ts';
 import { optionalArgument, wantsJson } from './arguments.ts';
 import { explainCall } from './call-report.ts';
 import { tableOf } from './columns.ts';
 import { clusterState, memberJson } from './member-routes.ts';
-import { failIfCritical, problemsOf, slowestOf, type TopCall } from './top-figures.ts';
+import { failIfCritical, problemsOf } from './top-figures.ts';
 import { SLOW_COLUMNS } from './top-screen.ts';
 
 const OTHERS_MAX = 10;
@@ -24,21 +25,23 @@ export async function explain(context: Context): Promise<void> {
 	// Read /debug/slow first, because it fails if the user lacks permission. The cluster state would just omit the slow requests.
 	const own = await memberJson<SlowLists>(context.session, { path: '/debug/slow' });
 	const state = await clusterState(context.session);
-	const known = [...slowestOf(state, 'hour'), ...slowestOf(state, 'minute'), ...callsOf(own, state)];
-	const recent = uniqueOf(known).filter(({ at }) => state.at - at <= since);
+	const known = [...slowestOf(state.members, 'hour'), ...slowestOf(state.members, 'minute'), ...callsOf(own, state)];
+	const recent = uniqueOf(known).filter(({ at, milliseconds }) => state.at - at - milliseconds <= since);
 	const found = recent.filter((call) => wanted === '' || matches(call, wanted)).sort((a, b) => b.milliseconds - a.milliseconds);
 	const problems = problemsOf(state);
+	const hidden = hiddenNote(state.members);
 	if (isJson) {
-		out.line(JSON.stringify({ requests: found, problems }));
+		out.line(JSON.stringify({ requests: found, problems, hidden }));
 	} else {
 		await show(context, wanted, found, problems);
+		out.lines(hidden === null ? [] : [hidden]);
 	}
 	// Exit with an error if there is a critical alert: a member may be down, and its slow requests would be missing from the output.
 	failIfCritical(state);
 }
 
 /** `found` is sorted slowest first. */
-async function show({ session, out }: Context, wanted: string, found: readonly TopCall[], problems: readonly string[]): Promise<void> {
+async function show({ session, out }: Context, wanted: string, found: readonly MemberCall[], problems: readonly string[]): Promise<void> {
 	const [first, ...others] = found;
 	if (first === undefined) {
 		const which = wanted === '' ? 'No slow requests' : `No slow requests matching ${wanted}`;
@@ -59,15 +62,15 @@ async function show({ session, out }: Context, wanted: string, found: readonly T
 	}
 }
 
-function callsOf({ minute, hour }: SlowLists, { members }: ClusterState): readonly TopCall[] {
+function callsOf({ minute, hour }: SlowLists, { members }: ClusterState): readonly MemberCall[] {
 	const self = members.find(({ isSelf }) => isSelf);
 	return [...minute, ...hour].map((call) => ({ ...call, member: self?.name ?? '' }));
 }
 
-function uniqueOf(calls: readonly TopCall[]): readonly TopCall[] {
+function uniqueOf(calls: readonly MemberCall[]): readonly MemberCall[] {
 	return [...new Map(calls.map((call) => [`${call.trace} ${call.at}`, call])).values()];
 }
 
-function matches({ key, trace }: TopCall, wanted: string): boolean {
+function matches({ key, trace }: MemberCall, wanted: string): boolean {
 	return key.startsWith(wanted) || (TRACE.test(wanted) && trace.startsWith(wanted));
 }

@@ -25,6 +25,8 @@ const IDLE_MILLISECONDS = 10_000;
 const EVENT_BYTES_MAX = 64 * 2 ** 20;
 const PAGE_BYTES_MAX = 2 ** 20;
 
+export class LoginRefused extends Failure {}
+
 /** Yields the cluster state once per second, from the first endpoint that responds. Ends when the server closes the stream. */
 export async function* clusterEvents(session: Session): AsyncGenerator<ClusterEvent, void, undefined> {
 	const response = await requestMember(session, { path: '/dashboard/events' });
@@ -127,6 +129,8 @@ async function failureOf(response: HttpResponse, endpoint: string, { notFoundTex
 	if (status === NOT_FOUND) {
 		return new Failure(EXIT.error, `${endpoint} is not a quorate server, and etcd does not expose this data: see ${endpoint}/metrics`);
 	}
-	const hint = status === UNAUTHORIZED ? ". Authentication is enabled: pass --user or a user's certificate" : '';
-	return new Failure(EXIT.error, `${endpoint} rejected the request: ${text.trim()}${hint}`);
+	const message = `${endpoint} rejected the request: ${text.trim()}`;
+	return status === UNAUTHORIZED
+		? new LoginRefused(EXIT.error, `${message}. Authentication is enabled: pass --user or a user's certificate`)
+		: new Failure(EXIT.error, message);
 }

@@ -1,20 +1,14 @@
 /** Renders the output of `top` as lines of text. On a terminal, the output is limited to the height of the screen. */
 import { showMs, showRate, showBytes as showSize } from '../../../base/text/quantities.ts';
+import { shortenMiddle } from '../../../base/text/shorten.ts';
+import { type ClientRate, type MemberCall, type PrefixRate, showKey, statusName } from '../../../status/client-load.ts';
+import { type Quantiles, shortName } from '../../../status/method-rates.ts';
 import { sparkline } from '../bars.ts';
 import { escapeControls } from '../display-bytes.ts';
 import type { Color } from '../terminal.ts';
 import { type Column, tableOf } from './columns.ts';
 import { showLongestStage } from './stages.ts';
-import {
-	type Quantiles,
-	shortName,
-	type TopCall,
-	type TopClient,
-	type TopFigures,
-	type TopMember,
-	type TopMethod,
-	type TopPrefix,
-} from './top-figures.ts';
+import type { TopFigures, TopMember, TopMethod } from './top-figures.ts';
 
 export interface TopView {
 	readonly figures: TopFigures;
@@ -35,7 +29,7 @@ const METHODS_MAX = 5;
 const PREFIXES_MAX = 5;
 const CLIENTS_MAX = 3;
 const SLOW_MAX = 20;
-const KEY_MAX = 40;
+const KEY_MAX = 64;
 /** Enough for a problem and its remedy on a narrow terminal. */
 const PROBLEM_LINES_MAX = 3;
 
@@ -64,7 +58,10 @@ export function drawTop({ figures, writes, reads }: TopView, { rows, fit, paint 
 	add(`writes ${showRate(figures.writesPerSecond).padStart(8)} per second  ${sparkline(writes, HISTORY_COLUMNS)}`);
 	add(`reads  ${showRate(figures.readsPerSecond).padStart(8)} per second  ${sparkline(reads, HISTORY_COLUMNS)}`);
 	table('Members', MEMBER_COLUMNS, figures.members);
-	table('Requests in the last 10 s', METHOD_COLUMNS, figures.methods.slice(0, METHODS_MAX));
+	table(`Requests in the last ${Math.round(figures.seconds)} s`, METHOD_COLUMNS, figures.methods.slice(0, METHODS_MAX));
+	for (const line of figures.hidden === null ? [] : ['', ...wrapped(figures.hidden, fit)]) {
+		add(line, 'faint');
+	}
 	const slowRows = Math.min(SLOW_MAX, rows - lines.length - 3);
 	table('Busiest prefixes', PREFIX_COLUMNS, figures.prefixes.slice(0, PREFIXES_MAX));
 	table('Busiest clients', CLIENT_COLUMNS, figures.clients.slice(0, CLIENTS_MAX));
@@ -102,12 +99,17 @@ const MEMBER_COLUMNS: readonly Column<TopMember>[] = [
 	{ title: 'ACK ms', isNumber: true, cell: ({ acknowledged }) => showQuantiles(acknowledged) },
 	{ title: 'FSYNC ms', isNumber: true, cell: ({ flush }) => showQuantiles(flush) },
 	{ title: 'LAG', isNumber: true, cell: ({ behind }) => (behind === null ? '–' : String(behind)) },
-	{ title: 'REQ/s', isNumber: true, cell: ({ callsPerSecond }) => showRate(callsPerSecond) },
-	{ title: 'CPU', isNumber: true, cell: ({ cpu }) => cpu.toFixed(2) },
-	{ title: 'MEMORY', isNumber: true, cell: ({ memoryBytes }) => showSize(memoryBytes) },
+	{ title: 'REQ/s', isNumber: true, cell: ifReported(({ callsPerSecond }) => showRate(callsPerSecond)) },
+	{ title: 'CPU', isNumber: true, cell: ifReported(({ cpu }) => cpu.toFixed(2)) },
+	{ title: 'MEMORY', isNumber: true, cell: ifReported(({ memoryBytes }) => showSize(memoryBytes)) },
 	{ title: 'DB IN USE', isNumber: true, cell: showStoreSize },
 	{ title: 'BUSIEST THREAD', cell: showBusiestThread },
 ];
+
+/** A running member uses memory, so a member without any has no current report. */
+function ifReported(cell: (member: TopMember) => string): (member: TopMember) => string {
+	return (member) => (member.memoryBytes === 0 ? '–' : cell(member));
+}
 
 function showBusiestThread({ busiestThread: thread }: TopMember): string {
 	return thread === null ? '–' : `${escapeControls(thread.name)} ${(100 * thread.busy).toFixed(0)} %`;
@@ -125,31 +127,26 @@ const METHOD_COLUMNS: readonly Column<TopMethod>[] = [
 	{ title: 'FAILED/s', isNumber: true, cell: ({ failedPerSecond }) => (failedPerSecond === 0 ? '' : showRate(failedPerSecond)) },
 ];
 
-const PREFIX_COLUMNS: readonly Column<TopPrefix>[] = [
+const PREFIX_COLUMNS: readonly Column<PrefixRate>[] = [
 	{ title: 'WRITES/s', isNumber: true, cell: ({ writes }) => showRate(writes) },
 	{ title: 'READS/s', isNumber: true, cell: ({ reads }) => showRate(reads) },
-	{ title: 'PREFIX', cell: ({ prefix }) => escapeControls(prefix) },
+	{ title: 'PREFIX', cell: ({ prefix, isV2 }) => `${showKey(prefix)}${isV2 ? ' (v2)' : ''}` },
 ];
 
-const CLIENT_COLUMNS: readonly Column<TopClient>[] = [
+const CLIENT_COLUMNS: readonly Column<ClientRate>[] = [
 	{ title: 'REQ/s', isNumber: true, cell: ({ callsPerSecond }) => showRate(callsPerSecond) },
 	{ title: 'ADDRESS', cell: ({ address }) => address },
 ];
 
-export const SLOW_COLUMNS: readonly Column<TopCall>[] = [
+export const SLOW_COLUMNS: readonly Column<MemberCall>[] = [
 	{ title: 'ms', isNumber: true, cell: ({ milliseconds }) => showMs(milliseconds) },
-	{ title: 'METHOD', cell: ({ method }) => shortName(method) },
-	{ title: 'KEY', cell: showKey },
+	{ title: 'METHOD', cell: ({ method, status }) => `${shortName(method)}${status === 0 ? '' : ` FAILED (${statusName(status)})`}` },
+	{ title: 'KEY', cell: ({ key }) => shortenMiddle(showKey(key), KEY_MAX) },
 	{ title: 'CLIENT', cell: ({ client }) => client },
 	{ title: 'MEMBER', cell: ({ member }) => escapeControls(member) },
 	{ title: 'LONGEST STAGE', cell: ({ stages }) => (stages === null ? '' : showLongestStage(stages)) },
 	{ title: 'TRACE', cell: ({ trace }) => trace.slice(0, TRACE_CHARACTERS) },
 ];
-
-function showKey({ key }: TopCall): string {
-	const shown = escapeControls(key);
-	return shown.length > KEY_MAX ? `${shown.slice(0, KEY_MAX)}…` : shown;
-}
 
 /** The number of trace ID characters to show. This many are enough to select a request in `explain`. */
 const TRACE_CHARACTERS = 8;

@@ -2,13 +2,16 @@
 
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ClusterEvent } from '../../../protocol/interfaces/dashboard-state.ts';
+import { currentOf } from '../../../status/client-load.ts';
+import { secondsOf } from '../../../status/method-rates.ts';
 import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../status/stream-state.ts';
 import { isLoadUndecided } from '../../../status/thread-load.ts';
 import { type Context, EXIT, Failure, noArguments } from '../command.ts';
 import { textOfError } from '../session.ts';
 import { Terminal } from '../terminal.ts';
 import { numberBetween, wantsJson } from './arguments.ts';
-import { clusterEvents } from './member-routes.ts';
+import { clusterEvents, LoginRefused } from './member-routes.ts';
 import { Screen } from './screen.ts';
 import { failIfCritical, figuresOf, type TopFigures } from './top-figures.ts';
 import { drawTop, type TopView } from './top-screen.ts';
@@ -17,7 +20,7 @@ const HISTORY_MAX = 60;
 const COUNT_MAX = 1_000_000;
 /** Output starts with the second event, because a rate needs two samples. */
 const FIRST_SHOWN = 2;
-/** Output starts up to this many events later while a saturated thread is being diagnosed. */
+/** Output starts up to this many events later while a saturated thread is being diagnosed, or a member has reported only once. */
 const UNDECIDED_EVENTS_MAX = 10;
 const RETRY_MILLISECONDS = 1_000;
 
@@ -41,7 +44,7 @@ async function print({ session, out }: Context, { isJson, count }: { readonly is
 		// A busy member may omit its own state from the first few events, or repeat its last one, which has no changed metrics. A rate needs two reports.
 		events += event.members.some(({ isSelf, state }) => isSelf && state !== null && (printed > 0 || state.metrics.length > 0)) ? 1 : 0;
 		const figures = figuresOf(received);
-		const firstShown = FIRST_SHOWN + (printed === 0 && isLoadUndecided(event) ? UNDECIDED_EVENTS_MAX : 0);
+		const firstShown = FIRST_SHOWN + (printed === 0 && (isLoadUndecided(event) || lacksRates(received)) ? UNDECIDED_EVENTS_MAX : 0);
 		if (figures === null || events < firstShown) {
 			continue;
 		}
@@ -57,12 +60,17 @@ async function print({ session, out }: Context, { isJson, count }: { readonly is
 	throw new Failure(EXIT.badConnection, 'the member closed the connection');
 }
 
-/** Runs until the user quits. If the connected member stops, `top` reconnects to the first endpoint that responds. */
+/** The rates of such a member would be printed as zero. */
+function lacksRates({ state, scrapes }: StreamState): boolean {
+	return currentOf(state?.members ?? []).some(({ id }) => secondsOf(scrapes.get(id) ?? []) <= 0);
+}
+
+/** Runs until the user quits. If the connected member stops, `top` reconnects to the first endpoint that responds. A refused login ends it. */
 async function showLive({ session, out }: Context, terminal: Terminal): Promise<void> {
 	const quit = new AbortController();
 	// Connect before entering full-screen mode, so that a permission error stays visible.
 	const events = clusterEvents(session);
-	let next = await events.next();
+	let next: IteratorResult<ClusterEvent, void> | null = await events.next();
 	const screen = new Screen(out.stream, (key) => {
 		if (key === 'q') {
 			quit.abort();
@@ -80,19 +88,23 @@ async function showLive({ session, out }: Context, terminal: Terminal): Promise<
 		for (;;) {
 			let problem = 'the member closed the connection';
 			try {
-				for (; next.done !== true; next = await source.next()) {
+				for (next ??= await source.next(); next.done !== true; next = await source.next()) {
 					received = withEvent(received, next.value, performance.now());
 					const figures = figuresOf(received);
 					view = figures === null ? view : withFigures(view, figures);
 					screen.draw([...(view === null ? [] : drawTop(view, page())), terminal.paint('faint', 'q: quit')]);
 				}
 			} catch (error) {
+				// More attempts with the same credentials would only count as failed logins.
+				if (error instanceof LoginRefused) {
+					throw error;
+				}
 				problem = textOfError(error);
 			}
-			screen.draw([terminal.paint('removed', terminal.fit(`${problem}: reconnecting`)), ...(view === null ? [] : drawTop(view, page()))]);
+			screen.draw([terminal.paint('removed', terminal.fit(`${problem}: reconnecting`)), terminal.paint('faint', 'q: quit')]);
 			await sleep(RETRY_MILLISECONDS);
 			source = clusterEvents(session);
-			next = await source.next().catch(() => ({ done: true, value: undefined }) as const);
+			next = null;
 		}
 	};
 	try {

@@ -2,11 +2,10 @@
 import type { ComponentChildren } from 'preact';
 import { type Samples, type Scrape, samplesOf, totalOf } from '../../../base/text/metric-lines.ts';
 import { showBytes } from '../../../base/text/quantities.ts';
-import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { titleOf } from '../../../status/member-title.ts';
-import type { Live } from '../data/live.ts';
 import { levelsOf, Sparkline } from '../parts/sparkline.tsx';
 import { Table } from '../parts/table.tsx';
+import type { MemberFigures } from './figures.ts';
 
 const USED = 'quorate_memory_pool_used_bytes';
 const LIMIT = 'quorate_memory_pool_limit_bytes';
@@ -19,8 +18,8 @@ const COLUMNS = [
 	{ title: 'evicted streams', isNumber: true },
 ];
 
-export function MemoryPools({ members, live }: { readonly members: readonly MemberRow[]; readonly live: Live }) {
-	const rows = members.map((member) => ({ key: member.id, cells: [titleOf(member), ...cellsOf(live.scrapes.get(member.id) ?? [])] }));
+export function MemoryPools({ figures }: { readonly figures: readonly MemberFigures[] }) {
+	const rows = figures.map(({ member, scrapes }) => ({ key: member.id, cells: [titleOf(member), ...cellsOf(scrapes)] }));
 	return (
 		<>
 			<h2>Memory budget</h2>

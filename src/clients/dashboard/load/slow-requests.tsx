@@ -2,17 +2,18 @@
 
 import { showMs } from '../../../base/text/quantities.ts';
 import type { MemberRow, SlowCall } from '../../../protocol/interfaces/dashboard-state.ts';
+import { type MemberCall, showKey, slowestOf, statusName } from '../../../status/client-load.ts';
 import { titleOf } from '../../../status/member-title.ts';
+import { shortName } from '../../../status/method-rates.ts';
 import { addressOf } from '../data/route.ts';
 import { Choice } from '../parts/choice.tsx';
 import { showTime } from '../parts/local-time.ts';
 import type { Stage } from '../parts/stage.ts';
 import { StageBar } from '../parts/stage-bar.tsx';
-import { Table } from '../parts/table.tsx';
+import { type Row, Table } from '../parts/table.tsx';
 
 const SHOWN_MAX = 20;
-/** Keys and trace IDs are truncated to these lengths, in characters. A tooltip shows the full text. */
-const KEY_MAX = 32;
+/** This many characters of a trace ID select the request in `quorate explain`. A tooltip shows the whole ID. */
 const TRACE_MAX = 8;
 const COLUMNS = [
 	{ title: 'time' },
@@ -39,11 +40,9 @@ interface SlowProps {
 }
 
 export function SlowRequests({ members, span }: SlowProps) {
-	const rows = members
-		.flatMap((member) => (member.state?.slow?.[span] ?? []).map((call) => ({ call, member })))
-		.sort((a, b) => b.call.milliseconds - a.call.milliseconds)
-		.slice(0, SHOWN_MAX);
-	const longest = rows[0]?.call.milliseconds ?? 0;
+	const rows = slowestOf(members, span).slice(0, SHOWN_MAX);
+	const leaders = new Set(members.filter(({ state }) => state?.role === 'leader').map(titleOf));
+	const longest = rows[0]?.milliseconds ?? 0;
 	return (
 		<>
 			<h2 class="row">
@@ -54,29 +53,11 @@ export function SlowRequests({ members, span }: SlowProps) {
 					</Choice>
 				))}
 			</h2>
-			<Table
-				columns={COLUMNS}
-				rows={rows.map(({ call, member }) => ({
-					key: call.trace + call.at,
-					data: { slow: call.method },
-					cells: [
-						showTime(call.at),
-						titleOf(member),
-						call.method.slice(call.method.lastIndexOf('.') + 1),
-						<span key="key" class="key" title={call.key}>
-							{truncate(call.key, KEY_MAX)}
-						</span>,
-						call.client,
-						showMs(call.milliseconds),
-						<span key="went" class="went">
-							<StageBar stages={stagesOf(call, member.state?.role === 'leader')} longest={longest} />
-						</span>,
-						<span key="trace" class="faint" title={call.trace}>
-							{truncate(call.trace, TRACE_MAX)}
-						</span>,
-					],
-				}))}
-			/>
+			{rows.length === 0 ? (
+				<p>No requests were recorded.</p>
+			) : (
+				<Table columns={COLUMNS} rows={rows.map((call) => rowOf(call, leaders.has(call.member), longest))} />
+			)}
 			<p class="faint legend">
 				{LEGEND.map(({ kind, title }) => (
 					<span key={kind}>
@@ -84,13 +65,40 @@ export function SlowRequests({ members, span }: SlowProps) {
 					</span>
 				))}
 			</p>
-			<p class="faint">Unary gRPC requests, timed on the member from arrival to response. Each member serves a longer list as JSON at /debug/slow.</p>
+			<p class="faint">
+				Watches, locks and elections are left out. A restart clears a member's list. Each member serves a longer list as JSON at /debug/slow.
+			</p>
 		</>
 	);
 }
 
-function truncate(text: string, charactersMax: number): string {
-	return text.length > charactersMax ? `${text.slice(0, charactersMax)}…` : text;
+function rowOf(call: MemberCall, isLeader: boolean, longest: number): Row {
+	const { at, member, method, key, client, milliseconds, status, trace } = call;
+	return {
+		key: trace + at,
+		data: { slow: method, status },
+		cells: [
+			<span key="time" class="whole">
+				{showTime(at)}
+			</span>,
+			member,
+			<>
+				{shortName(method)}
+				{status !== 0 && <div class="bad">failed: {statusName(status)}</div>}
+			</>,
+			<span key="key" class="key">
+				{showKey(key)}
+			</span>,
+			client,
+			showMs(milliseconds),
+			<span key="went" class="went">
+				<StageBar stages={stagesOf(call, isLeader)} longest={longest} />
+			</span>,
+			<span key="trace" class="faint" title={trace}>
+				{trace.slice(0, TRACE_MAX)}
+			</span>,
+		],
+	};
 }
 
 /** On a follower, the first stage is the time to forward the write to the leader. A request without a breakdown, such as a read, has one stage. */

@@ -1,17 +1,20 @@
-/** The Load view: each member's resource usage, busiest clients and prefixes, and request rates and latencies by method. */
+/** The Load view: each member's resource usage, the busiest clients and prefixes, request rates and latencies by method, and the slowest requests. */
 import type { ComponentChildren } from 'preact';
-import { increases, type MetricSample, quantileMs, type Scrape, totalOf } from '../../../base/text/metric-lines.ts';
+import { rateOf, totalOf } from '../../../base/text/metric-lines.ts';
 import { showBytes, showMs, showRate } from '../../../base/text/quantities.ts';
-import type { ClusterState, MemberRow, MemberState } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../../status/member-title.ts';
+import type { ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
+import { hiddenNote } from '../../../status/client-load.ts';
+import { listOf, titleOf } from '../../../status/member-title.ts';
+import { type MethodRate, methodRatesOf, secondsOf, shortName, totalRateOf } from '../../../status/method-rates.ts';
+import type { MemberScrape } from '../../../status/stream-state.ts';
 import type { Live } from '../data/live.ts';
 import type { RouteParams } from '../data/route.ts';
 import { levelsOf, ratesOf, Sparkline } from '../parts/sparkline.tsx';
 import { Table } from '../parts/table.tsx';
+import { Busiest } from './busiest.tsx';
+import { figuresOf, type MemberFigures } from './figures.ts';
 import { MemoryPools } from './memory-pools.tsx';
 import { SlowRequests } from './slow-requests.tsx';
-
-const MILLISECONDS_PER_SECOND = 1_000;
 
 const MEMBER_COLUMNS = [
 	{ title: 'member' },
@@ -24,8 +27,6 @@ const MEMBER_COLUMNS = [
 	{ title: 'slow watchers', isNumber: true },
 	{ title: 'leases', isNumber: true },
 ];
-const BUSIEST_COLUMNS = [{ title: 'member' }, { title: 'busiest clients (requests/s)' }, { title: 'busiest prefixes (share of reads / writes)' }];
-const PREFIXES_MAX = 5;
 const METHOD_COLUMNS = [
 	{ title: 'member' },
 	{ title: 'method' },
@@ -34,82 +35,54 @@ const METHOD_COLUMNS = [
 	{ title: 'p99 latency (ms)', isNumber: true },
 	{ title: 'failed', isNumber: true },
 ];
+const CPU = 'process_cpu_seconds_total';
+const MEMORY = 'process_resident_memory_bytes';
 
 export function LoadView({ state, live, params }: { readonly state: ClusterState; readonly live: Live; readonly params: RouteParams }) {
+	const figures = figuresOf(state, live);
+	const current = figures.filter(({ isCurrent }) => isCurrent).map(({ member }) => member);
+	const hidden = hiddenNote(current);
+	const isHidden = current.some((member) => member.state?.hidden === 'all');
 	return (
 		<>
 			<h2>Members</h2>
 			<Table
 				columns={MEMBER_COLUMNS}
-				rows={state.members.map((member) => ({
+				rows={figures.map(({ member, title, scrapes }) => ({
 					key: member.id,
 					class: member.isStale ? 'stale' : '',
 					data: { load: titleOf(member) },
-					cells: cellsOf(member, live.scrapes.get(member.id) ?? []),
+					cells: [title, ...cellsOf(member, scrapes)],
 				}))}
 			/>
-			<MemoryPools members={state.members} live={live} />
-			<h2>Busiest clients and prefixes</h2>
-			<Table
-				columns={BUSIEST_COLUMNS}
-				rows={state.members.map((member) => ({
-					key: member.id,
-					cells: [
-						titleOf(member),
-						(member.state?.callers ?? []).map(({ address, perSecond }) => `${address} (${perSecond}/s)`).join(', ') || '–',
-						<span key="prefixes" class="key">
-							{(member.state?.prefixes ?? []).slice(0, PREFIXES_MAX).map(showPrefix).join('\n') || '–'}
-						</span>,
-					],
-				}))}
-			/>
-			<h2>Requests by method</h2>
-			<Table
-				columns={METHOD_COLUMNS}
-				rows={state.members.flatMap((member) => {
-					const scrapes = live.scrapes.get(member.id) ?? [];
-					return methodsOf(scrapes).map((row) => ({
-						key: member.id + row.method,
-						cells: [
-							titleOf(member),
-							row.method.slice(row.method.lastIndexOf('.') + 1),
-							<>
-								<Sparkline values={ratesOf(scrapes, 'grpc_server_handled_total', (labels) => (methodOf(labels) === row.method ? '' : null))} />{' '}
-								{showRate(row.rate)}
-							</>,
-							row.p50,
-							row.p99,
-							<span key="failed" class={row.failed > 0 ? 'warn' : ''}>
-								{row.failed > 0 ? '! ' : ''}
-								{row.failed}
-							</span>,
-						],
-					}));
-				})}
-			/>
-			<p class="faint">
-				gRPC requests since this page was opened, up to one minute. Latency is timed on the member and excludes the network to the client.
-			</p>
-			<SlowRequests members={state.members} span={params['span'] === 'hour' ? 'hour' : 'minute'} />
+			<Methods figures={figures} />
+			{hidden !== null && (
+				<p class="panel" role="note">
+					{hidden}
+				</p>
+			)}
+			{!isHidden && <Busiest members={current} scrapes={live.scrapes} />}
+			{!isHidden && <SlowRequests members={current} span={params['span'] === 'hour' ? 'hour' : 'minute'} />}
+			<MemoryPools figures={figures} />
 		</>
 	);
 }
 
-function cellsOf(member: MemberRow, scrapes: readonly Scrape[]): readonly ComponentChildren[] {
+function cellsOf(member: MemberRow, scrapes: readonly MemberScrape[]): readonly ComponentChildren[] {
 	const last = scrapes.at(-1);
-	const count = (name: string): string => (last === undefined ? '–' : String(totalOf(last.samples, name)));
-	const rate = (name: string) => (
-		<>
-			<Sparkline values={ratesOf(scrapes, name)} /> {rateOf(scrapes, name)}
-		</>
-	);
+	if (last === undefined) {
+		return MEMBER_COLUMNS.slice(1).map(() => '–');
+	}
+	const count = (name: string): number => totalOf(last.samples, name);
 	return [
-		`${titleOf(member)}${member.isStale ? ' (no response)' : ''}`,
-		rate('grpc_server_handled_total'),
-		rate('process_cpu_seconds_total'),
 		<>
-			<Sparkline values={levelsOf(scrapes, 'process_resident_memory_bytes')} />{' '}
-			{last === undefined ? '–' : showBytes(totalOf(last.samples, 'process_resident_memory_bytes'))}
+			<Sparkline values={requestRatesOf(scrapes, null)} /> {secondsOf(scrapes) > 0 ? showRequests(totalRateOf(methodRatesOf(scrapes))) : '–'}
+		</>,
+		<>
+			<Sparkline values={ratesOf(scrapes, CPU)} /> {rateOf(scrapes, CPU)?.toFixed(2) ?? '–'}
+		</>,
+		<>
+			<Sparkline values={levelsOf(scrapes, MEMORY)} /> {showBytes(count(MEMORY))}
 		</>,
 		count('etcd_server_proposals_pending'),
 		count('etcd_server_proposals_failed_total'),
@@ -119,53 +92,53 @@ function cellsOf(member: MemberRow, scrapes: readonly Scrape[]): readonly Compon
 	];
 }
 
-function secondsOf(first: Scrape, last: Scrape): number {
-	return Math.max(0.001, (last.at - first.at) / MILLISECONDS_PER_SECOND);
+function Methods({ figures }: { readonly figures: readonly MemberFigures[] }) {
+	const rows = figures.flatMap(({ member, scrapes }) =>
+		methodRatesOf(scrapes).map(({ method, perSecond, milliseconds, failed }) => ({
+			key: member.id + method,
+			data: { method: shortName(method), member: titleOf(member) },
+			cells: [
+				titleOf(member),
+				shortName(method),
+				<>
+					<Sparkline values={requestRatesOf(scrapes, new Set([method]))} /> {showRequests(perSecond)}
+				</>,
+				milliseconds === null ? '–' : showMs(milliseconds.p50),
+				milliseconds === null ? '–' : showMs(milliseconds.p99),
+				<span key="failed" class={failed > 0 ? 'warn' : ''}>
+					{failed > 0 ? '! ' : ''}
+					{failed}
+				</span>,
+			],
+		})),
+	);
+	const older = figures.filter(({ member, isCurrent }) => isCurrent && member.state?.requests === undefined).map(({ member }) => titleOf(member));
+	return (
+		<>
+			<h2>Requests by method</h2>
+			{rows.length === 0 ? <p>No requests were seen.</p> : <Table columns={METHOD_COLUMNS} rows={rows} />}
+			<p class="faint">
+				Requests over gRPC, JSON and v2 in the last minute, or since this page was opened or the member started. Latency is timed on the member, up to
+				the last byte of the response.
+				{older.length > 0 && ` An older release runs on ${listOf(older)}, which counts no v2 requests and times the others coarsely.`}
+			</p>
+		</>
+	);
 }
 
-function rateOf(scrapes: readonly Scrape[], name: string): string {
-	const [first, last] = [scrapes[0], scrapes.at(-1)];
-	if (first === undefined || last === undefined || first === last) {
-		return '–';
-	}
-	const increase = increases(first, last, name, () => '').get('') ?? 0;
-	const perSecond = increase / secondsOf(first, last);
-	return name === 'process_cpu_seconds_total' ? perSecond.toFixed(2) : showRate(perSecond);
+/** Returns the rate of the given methods, or of all, between consecutive scrapes. */
+function requestRatesOf(scrapes: readonly MemberScrape[], methods: ReadonlySet<string> | null): readonly number[] {
+	return scrapes.slice(1).map((scrape, i) => {
+		const rates = STEP_RATES.get(scrape) ?? methodRatesOf(scrapes.slice(i, i + 2));
+		STEP_RATES.set(scrape, rates);
+		return totalRateOf(rates, methods);
+	});
 }
 
-function showPrefix({ prefix, reads, writes }: NonNullable<MemberState['prefixes']>[number]): string {
-	return `${prefix}: ${Math.round(100 * reads)} % / ${Math.round(100 * writes)} %`;
-}
+/** The rates since the previous scrape. Every sparkline would otherwise compute a minute of them each second. */
+const STEP_RATES = new WeakMap<MemberScrape, readonly MethodRate[]>();
 
-function methodOf(labels: MetricSample['labels']): string {
-	return `${labels['grpc_service']}/${labels['grpc_method']}`;
-}
-
-interface MethodRow {
-	readonly method: string;
-	readonly rate: number;
-	readonly p50: string;
-	readonly p99: string;
-	readonly failed: number;
-}
-
-function methodsOf(scrapes: readonly Scrape[]): readonly MethodRow[] {
-	const [first, last] = [scrapes[0], scrapes.at(-1)];
-	if (first === undefined || last === undefined || first === last) {
-		return [];
-	}
-	const calls = increases(first, last, 'grpc_server_handled_total', methodOf);
-	const failed = increases(first, last, 'grpc_server_handled_total', (labels) => (labels['grpc_code'] === 'OK' ? null : methodOf(labels)));
-	return [...calls]
-		.filter(([, count]) => count > 0)
-		.map(([method, count]) => {
-			const [grpc_service = '', grpc_method = ''] = method.split('/');
-			const which = { name: 'grpc_server_handling_seconds', labels: { grpc_service, grpc_method } };
-			const show = (share: number): string => {
-				const milliseconds = quantileMs(scrapes, which, share);
-				return milliseconds === null ? '–' : showMs(milliseconds);
-			};
-			return { method, rate: count / secondsOf(first, last), p50: show(0.5), p99: show(0.99), failed: failed.get(method) ?? 0 };
-		})
-		.sort((a, b) => b.rate - a.rate);
+/** One request in a minute must not read as none. */
+function showRequests(perSecond: number): string {
+	return perSecond > 0 && perSecond < 0.1 ? perSecond.toFixed(2) : showRate(perSecond);
 }

@@ -1,4 +1,5 @@
 /** Turns a member's report of its threads into what the diagram shows. */
+import type { Scrape } from '../../../base/text/metric-lines.ts';
 import type { ThreadState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { roleOf } from '../../../status/thread-load.ts';
 import type { Role } from './layout.ts';
@@ -48,6 +49,13 @@ export function actorsOf(threads: readonly ThreadState[], role: Role): readonly 
 			),
 	);
 	return actors.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+}
+
+/** Returns the scrape from which rates cover about the same `seconds` as the member's own measurement of its load. */
+export function firstScrapeOf(scrapes: readonly Scrape[], seconds: number): Scrape | undefined {
+	const now = scrapes.at(-1)?.at ?? 0;
+	// Scrapes are a second apart, so this finds the nearest one.
+	return scrapes.slice(0, -1).findLast(({ at }) => now - at >= 1_000 * (seconds - 0.5)) ?? scrapes[0];
 }
 
 export function isShared({ actors }: ThreadState): boolean {

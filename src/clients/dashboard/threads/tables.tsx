@@ -1,23 +1,23 @@
 /** The tables of the Threads view: the utilization, messages and event loop iterations of each member's actors (components) and threads. */
 
-import { increases, quantileMs, type Scrape, samplesOf } from '../../../base/text/metric-lines.ts';
+import { increases, quantileMs, samplesOf } from '../../../base/text/metric-lines.ts';
 import { showMs, showRate } from '../../../base/text/quantities.ts';
-import type { ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../../status/member-title.ts';
-import type { Live } from '../data/live.ts';
+import type { MemberFigures } from '../load/figures.ts';
 import { ratesOf, Sparkline } from '../parts/sparkline.tsx';
 import { Table } from '../parts/table.tsx';
+import { firstScrapeOf } from './loads.ts';
 
-export function ThreadTables({ state, live }: { readonly state: ClusterState; readonly live: Live }) {
+export function ThreadTables({ figures }: { readonly figures: readonly MemberFigures[] }) {
 	return (
 		<>
-			{state.members.map((member) => (
-				<Member key={member.id} title={`${titleOf(member)}${member.isStale ? ' (stale)' : ''}`} scrapes={live.scrapes.get(member.id) ?? []} />
+			{figures.map((each) => (
+				<Member key={each.member.id} figures={each} />
 			))}
 			<p class="faint">
 				An actor is a component of the member (raft, log, store, peer, api or watch) that runs on one of its threads. The options placement,
-				api-workers and watch-workers determine the threads. Utilization is the share of time in which an actor was busy, over up to one minute. The
-				number of queued messages is a current value, not an average.
+				api-workers and watch-workers determine the threads. Utilization is the share of time in which an actor was busy, over the same few seconds as
+				in the diagram. The sparklines and the event loop's times cover up to one minute. The number of queued messages is a current value, not an
+				average.
 			</p>
 		</>
 	);
@@ -31,13 +31,13 @@ const COLUMNS = [
 	{ title: 'queued messages', isNumber: true },
 ];
 
-function Member({ title, scrapes }: { readonly title: string; readonly scrapes: readonly Scrape[] }) {
-	const [first, last] = [scrapes[0], scrapes.at(-1)];
+function Member({ figures: { member, title, isCurrent, scrapes } }: { readonly figures: MemberFigures }) {
+	const [first, last] = [firstScrapeOf(scrapes, member.state?.load?.seconds ?? 0), scrapes.at(-1)];
 	if (first === undefined || last === undefined || first === last) {
 		return (
 			<>
 				<h2>{title}</h2>
-				<p class="faint">Collecting data…</p>
+				<p class="faint">{isCurrent || (member.state === null && !member.isStale) ? 'Collecting data…' : 'There are no current figures.'}</p>
 			</>
 		);
 	}

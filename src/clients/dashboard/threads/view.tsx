@@ -8,9 +8,10 @@ import { leaderOf } from '../../../status/stream-state.ts';
 import { roleOf } from '../../../status/thread-load.ts';
 import type { Live } from '../data/live.ts';
 import { addressOf, type RouteParams } from '../data/route.ts';
+import { figuresOf, type MemberFigures } from '../load/figures.ts';
 import { Choice } from '../parts/choice.tsx';
 import { Diagram, Patterns } from './diagram.tsx';
-import { describeThread, isShared, letterOf, SEGMENT_TITLES, type Segment, segmentsOf, showShare } from './loads.ts';
+import { describeThread, firstScrapeOf, isShared, letterOf, SEGMENT_TITLES, type Segment, segmentsOf, showShare } from './loads.ts';
 import { ThreadTables } from './tables.tsx';
 
 interface ThreadsProps {
@@ -23,6 +24,8 @@ export function ThreadsView({ state, live, params }: ThreadsProps) {
 	const { members } = state;
 	const leader = leaderOf(state);
 	const shown = members.find(({ id }) => id === params['member']) ?? members.find(hasBottleneck) ?? leader ?? members.find(({ isSelf }) => isSelf);
+	const all = figuresOf(state, live);
+	const figures = all.find(({ member }) => member === shown);
 	return (
 		<>
 			<section class="threads" aria-label="Actors by thread">
@@ -41,9 +44,9 @@ export function ThreadsView({ state, live, params }: ThreadsProps) {
 						</Choice>
 					))}
 				</div>
-				{shown !== undefined && <MemberActors member={shown} scrapes={live.scrapes.get(shown.id) ?? []} hasPeers={members.length > 1} />}
+				{figures !== undefined && <MemberActors figures={figures} hasPeers={members.length > 1} />}
 			</section>
-			<ThreadTables state={state} live={live} />
+			<ThreadTables figures={all} />
 		</>
 	);
 }
@@ -52,18 +55,11 @@ function hasBottleneck({ state, isStale }: MemberRow): boolean {
 	return !isStale && state?.load?.bottleneck != null;
 }
 
-function MemberActors({
-	member,
-	scrapes,
-	hasPeers,
-}: {
-	readonly member: MemberRow;
-	readonly scrapes: readonly Scrape[];
-	readonly hasPeers: boolean;
-}) {
+function MemberActors({ figures, hasPeers }: { readonly figures: MemberFigures; readonly hasPeers: boolean }) {
+	const { member, title, isCurrent, scrapes } = figures;
 	const { state, isStale, ageMs } = member;
-	if (state === null) {
-		return <p class="faint">{isStale ? `${titleOf(member)} is not responding.` : 'Collecting data…'}</p>;
+	if (state === null || !isCurrent) {
+		return <p class="faint">{state === null && !isStale ? 'Collecting data…' : `There are no current figures for ${title}.`}</p>;
 	}
 	const { load } = state;
 	if (load === null) {
@@ -88,7 +84,7 @@ function MemberActors({
 /** Returns the messages per second between roles, over about the same time as the load. */
 function ratesOf(scrapes: readonly Scrape[], seconds: number): ReadonlyMap<string, number> {
 	const last = scrapes.at(-1);
-	const first = scrapes.findLast(({ at }) => last !== undefined && last.at - at >= 1_000 * seconds) ?? scrapes[0];
+	const first = firstScrapeOf(scrapes, seconds);
 	if (first === undefined || last === undefined || last.at <= first.at) {
 		return new Map();
 	}

@@ -5,9 +5,10 @@
 
 import { NOT_ARRIVED } from '../../../base/arrivals.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
+import type { MeteredCall } from '../../../base/call-meter.ts';
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { CODES, GRPC } from '../../../base/error-codes.ts';
-import { H2_STREAM_UNSENT_BYTES_MAX, STREAM_UNSENT_MESSAGES_MAX } from '../../../base/limits.ts';
+import { H2_STREAM_UNSENT_BYTES_MAX, SMALL_MESSAGE_BYTES_MAX, STREAM_UNSENT_MESSAGES_MAX } from '../../../base/limits.ts';
 import type { HeaderField } from '../../../net/http2/header-field.ts';
 import type { RpcCall, RpcMethod, RpcStream, RpcStreamEvents } from '../../../protocol/interfaces/rpc-engine.ts';
 import type { StreamedMessage } from '../../../protocol/interfaces/streamed-message.ts';
@@ -58,7 +59,7 @@ type OutputState =
 	/** Blocked, and the response holds a page of a streamed message. */
 	| 'paging';
 
-export class H2Call implements RpcCall, RpcStream, H2Stream {
+export class H2Call implements RpcCall, RpcStream, H2Stream, MeteredCall {
 	readonly streamId: number;
 	readonly deadline: number;
 	readDeadline: number;
@@ -73,8 +74,10 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	/** Null on the fast path, where a unary request arrives as one message in one frame. */
 	#input: CallInput | null = null;
 	#request: Uint8Array | null = null;
-	/** The request that was passed to the method. It is kept until the call ends, in case the call is reported as slow. */
+	/** The request that was passed to the method. It is kept until the response is sent, in case the call is reported as slow. */
 	#handled: Uint8Array | null = null;
+	/** Set while a large response is being sent. */
+	#sending: { readonly status: number; readonly responseBytes: number } | null = null;
 	#received = 0;
 	#messages = 0;
 	#state: CallState = 'receiving';
@@ -117,6 +120,10 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	/** The number of complete request messages received. */
 	get messages(): number {
 		return this.#messages;
+	}
+
+	get request(): Uint8Array | null {
+		return this.#handled;
 	}
 
 	// ---- Interface for the service
@@ -294,6 +301,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		if (!hadResponded) {
 			this.#recordEnd(GRPC.canceled);
 		}
+		this.#recordSent(GRPC.canceled);
 		this.#ports.outbox.unsentChanged(this.isHeavy ? 0 : -this.response.bytes);
 		this.response.drop();
 		this.closed();
@@ -304,6 +312,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	}
 
 	closed(): void {
+		this.#recordSent(null);
 		this.#stopReading('closed');
 		this.#queue?.close();
 		this.#releaseRequest();
@@ -376,6 +385,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		this.#queue?.close();
 		this.#ports.outbox.enqueueEnd(this);
 		this.#releaseRequest();
+		this.#recordSent(grpc);
 		if (!hadResponded) {
 			this.#recordEnd(grpc);
 			this.#whenCanceled?.();
@@ -449,6 +459,9 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		this.#messages += 1;
 		this.#method?.meter?.received(bytes.length);
 		if (this.#events !== null) {
+			if (this.#method?.meter?.isLasting === false) {
+				this.#handled ??= bytes;
+			}
 			// Do not cache this in a field. A fractional value would change the object's hidden class, and V8 would deoptimize the request path.
 			const milliseconds = this.#method?.shape === 'stream' ? (this.#method.messageMilliseconds ?? 0) : 0;
 			if (milliseconds > 0) {
@@ -519,20 +532,31 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		this.#ports.outbox.enqueue(this);
 	}
 
-	/** Called once when the call ends. Updates the method's metrics and notifies the observer of slow calls. */
+	/** Called once when the call has its status. A small response leaves at once, so the call is then finished too. */
 	#recordEnd(status: number, responseBytes = 0): void {
-		const request = this.#handled;
 		const meter = this.#method?.meter;
-		this.#handled = null;
-		if (meter === undefined) {
-			return;
+		const seconds = this.#seconds;
+		meter?.end(status, seconds, this.#mayWrite);
+		if (responseBytes > SMALL_MESSAGE_BYTES_MAX) {
+			this.#sending = { status, responseBytes };
+		} else {
+			meter?.finish(this, status, seconds, responseBytes);
+			this.#handled = null;
 		}
-		const seconds = (this.#ports.now() - this.#options.openedAt) / MILLISECONDS_PER_SECOND;
-		meter.end(status, seconds, this.#mayWrite);
-		if (request !== null && meter.isObserved(seconds)) {
-			const { remoteAddress } = this;
-			meter.watch?.ended(meter, request, { seconds, status, responseBytes, remoteAddress, metadata: (name) => this.metadata(name) });
+	}
+
+	/** `failure` is the status of a response that was cut short. */
+	#recordSent(failure: number | null): void {
+		const sending = this.#sending;
+		if (sending !== null) {
+			this.#sending = null;
+			this.#method?.meter?.finish(this, failure ?? sending.status, this.#seconds, sending.responseBytes);
+			this.#handled = null;
 		}
+	}
+
+	get #seconds(): number {
+		return (this.#ports.now() - this.#options.openedAt) / MILLISECONDS_PER_SECOND;
 	}
 
 	#becomeResponded(): void {

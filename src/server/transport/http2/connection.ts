@@ -188,15 +188,6 @@ export class H2Connection implements SlicedReader, OutboxListener {
 		this.#ports.closed();
 	}
 
-	get remoteAddress(): string {
-		return this.#ports.caller.remoteAddress;
-	}
-
-	/** The number of streams opened so far. Stream IDs are consecutive odd numbers. */
-	get requests(): number {
-		return (this.#requests.lastId + 1) / 2;
-	}
-
 	/** Starts a graceful shutdown: accepts no new calls, and closes when the calls in flight have completed. */
 	finish(): void {
 		if (this.#state !== 'open') {

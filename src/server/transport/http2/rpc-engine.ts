@@ -14,7 +14,7 @@ import type { RpcServices } from '../../../protocol/interfaces/rpc-engine.ts';
 import { EVENT_LOOP, type EventLoop } from '../../../runtime/scheduling/event-loop.ts';
 import { ReadScheduler } from '../../../runtime/scheduling/read-scheduler.ts';
 import { addressOf, clientNameOf, secureSocketOf } from '../../http/connection-caller.ts';
-import type { Callers } from '../callers.ts';
+import type { ConnectionTraffic } from '../connection-traffic.ts';
 import { CallLedger } from './call-ledger.ts';
 import { H2Connection, type KeepAlive } from './connection.ts';
 import type { HttpStreams } from './exchange.ts';
@@ -46,8 +46,8 @@ export interface RpcEngineOptions {
 	readonly protocolViolated: (from: string, reason: string) => void;
 	/** Returns true if the member is ready to serve. Until it is, new connections wait for the server's SETTINGS. Defaults to always ready. */
 	readonly isReady?: () => boolean;
-	/** Counts requests per address. If absent, nothing is counted. */
-	readonly callers?: Callers | undefined;
+	/** Measures the traffic of each connection. If absent, nothing is measured. */
+	readonly traffic?: ConnectionTraffic | undefined;
 }
 
 /** A paused socket holds the chunk that waits, and one more that Node reads ahead. */
@@ -112,15 +112,11 @@ export class H2RpcEngine {
 				flushScheduler: this.#flushScheduler,
 				now: this.#loop.now,
 				slice: this.#loop.slice,
-				closed: () => {
-					this.#connections.delete(connection);
-					this.#options.callers?.closed(connection);
-				},
+				closed: () => void this.#connections.delete(connection),
 				protocolViolated: (reason) => this.#options.protocolViolated(caller.remoteAddress, reason),
 			},
 		);
 		this.#connections.add(connection);
-		this.#options.callers?.opened(connection);
 	}
 
 	/** Sends GOAWAY on all connections. Each closes when its calls have completed. */

@@ -39,10 +39,7 @@ function open(path: RpcPath = '/etcdserverpb.KV/Put', isDebug = false) {
 	calls.watch([meteredMethod(path, meter)]);
 	/** Ends a call as http2/call.ts does. */
 	const end = (milliseconds: number, traceparent: string | null = null, request = REQUEST): void => {
-		const seconds = milliseconds / 1_000;
-		if (meter.isObserved(seconds)) {
-			calls.ended(meter, request, { seconds, status: 0, responseBytes: 9, remoteAddress: '10.0.0.1', metadata: () => traceparent });
-		}
+		meter.finish({ request, remoteAddress: '10.0.0.1', metadata: () => traceparent }, 0, milliseconds / 1_000, 9);
 	};
 	return { calls, clock, stages, lines, end };
 }
@@ -79,7 +76,7 @@ test('api: slow: calls: a txn is listed with its first key, from a compare or an
 test('api: slow: calls: only KV calls show a key, a long key is truncated, and a malformed request has none', () => {
 	assert.equal(keyOf('/etcdserverpb.Auth/Authenticate', REQUEST), '');
 	assert.equal(keyOf('/v3lockpb.Lock/Unlock', REQUEST), '');
-	assert.equal(keyOf('/etcdserverpb.KV/Put', etcdserverpb.PutRequest.encode({ key: Buffer.from('k'.repeat(500)) }).finish()), `${'k'.repeat(128)}…`);
+	assert.equal(keyOf('/etcdserverpb.KV/Put', etcdserverpb.PutRequest.encode({ key: Buffer.from('k'.repeat(500)) }).finish()), `${'k'.repeat(256)}…`);
 	assert.equal(keyOf('/etcdserverpb.KV/Txn', new Uint8Array(64).fill(0xff)), '');
 });
 
@@ -102,6 +99,30 @@ test('api: slow: calls: a call leaves the minute list after a minute, and the ho
 	clock.now = 3_601_000;
 	calls.tick();
 	assert.equal(calls.lists().hour.length, 0);
+});
+
+test('api: slow: calls: keys that are not UTF-8 are told apart', () => {
+	const keys = [0xfe, 0xff].map((byte) => keyOf('/etcdserverpb.KV/Put', etcdserverpb.PutRequest.encode({ key: Buffer.of(0x6b, byte) }).finish()));
+	assert.deepEqual(keys, ['k\\xfe', 'k\\xff']);
+});
+
+test('api: slow: calls: the calls of a stall do not keep out a later call that outlasts them in the list', () => {
+	const { calls, clock, end } = open();
+	for (let i = 0; i < 40; i++) {
+		end(7_000);
+	}
+	for (const [second, milliseconds] of [
+		[30, 500],
+		[61, 1],
+	] as const) {
+		clock.now = 1_000 * second;
+		calls.tick();
+		end(milliseconds);
+	}
+	assert.deepEqual(
+		calls.lists().minute.map(({ milliseconds }) => milliseconds),
+		[500, 1],
+	);
 });
 
 test('api: slow: calls: a call leaves the lists if the clock is set back', () => {

@@ -9,7 +9,7 @@ import { processClock } from '../../../../src/runtime/process-clock.ts';
 import { WorkerGroup } from '../../../../src/runtime/shared-limits/worker-group.ts';
 import type { HttpRoute } from '../../../../src/server/http/router.ts';
 import { openWorkerAccess } from '../../../../src/server/transport/access/worker-access.ts';
-import { Callers } from '../../../../src/server/transport/callers.ts';
+import { ConnectionTraffic } from '../../../../src/server/transport/connection-traffic.ts';
 import { type FrontEnd, type FrontEndOptions, openApiFrontEnd } from '../../../../src/server/transport/front-end.ts';
 import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
 import { HTTP2_DEFAULTS, NO_OTHER_DISKS, noMigration } from '../../../support/fakes/server-ports.ts';
@@ -149,7 +149,7 @@ export async function workerPorts(worker: MemoryWorker) {
 		pools: unlimitedPools(),
 		diskGates: NO_OTHER_DISKS,
 		migration: noMigration(worker),
-		callers: new Callers(),
+		traffic: new ConnectionTraffic(),
 		watchCalls: () => {},
 		writingRoutes: () => [],
 	};

@@ -143,7 +143,6 @@ export function v2Options(maxRequestBytes: number): V2Options {
 		isOnlyWorker: true,
 		writeRouting: 'redirect',
 		reads: new ReadCounts(),
-		writes: { ended: () => {} },
 		listings: new ResponseScheduler({ later: (_milliseconds, work) => void setImmediate(work) }, 'sequential'),
 		pool: unlimitedPools().output,
 		forwarding: NO_OTHER_DISKS.forwarding,
