@@ -147,7 +147,7 @@ export class ClusterStates {
 			this.#reports.set(member.id, { state, at });
 			this.#causes.record(state, at);
 			this.#floods.record(state, at);
-			this.#scrapes.set(member.id, withScrape(this.#scrapes.get(member.id) ?? [], state.metrics, at));
+			this.#scrapes.set(member.id, withScrape(this.#scrapes.get(member.id) ?? [], state.metrics, at, state.startedAt));
 		}
 	}
 
