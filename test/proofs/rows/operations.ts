@@ -135,6 +135,14 @@ export const OPERATIONS: ProveGroup = {
 			environment: {},
 			release: { minutes: 1.8, isOptional: true },
 		},
+		'dashboard-figures': {
+			shows:
+				'gRPC, JSON and v2 clients count and time their own requests across restarts: the Load view and top agree with them within 20%, and name the same slowest request and busiest prefix',
+			files: ['test/cluster/monitoring/request-figures.test.ts', 'test/cluster/monitoring/dashboard-figures.test.ts'],
+			environment: { READINGS: '30' },
+			inBothPlacements: true,
+			release: { minutes: 2.5, isOptional: true, placement: 'own' },
+		},
 		dns: {
 			shows:
 				'DNS fails for five minutes under load: no link is dropped, no election starts, and no request fails; without DNS, members also reconnect, send snapshots, verify certificates and stop cleanly. Needs root',
