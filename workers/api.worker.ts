@@ -84,17 +84,16 @@ async function openFeatures(context: ApiContext) {
 	const migration = openMigrations(context);
 	const backups = config.backups && (await import('../src/services/backups/wiring.ts')).openBackups(config.backups, context, migration);
 	const changes = openChanges(context);
-	const { account, callers, listen } = await prepareClientPort(context);
+	const { account, traffic, listen } = await prepareClientPort(context);
 	const diskGates = openDiskGates(context);
 	const diagnostics = await openDiagnostics(context);
-	const v2 = config.enableV2 ? openV2(context, { changes, account, forwarding: diskGates.forwarding, writes: diagnostics.writes }) : null;
+	const v2 = config.enableV2 ? openV2(context, { changes, account, forwarding: diskGates.forwarding, meters: diagnostics.v2Meters }) : null;
 	const isReconciling = workerId === 0 && config.statefulset !== '';
 	const reconciler = isReconciling ? (await import('../src/services/statefulset/wiring.ts')).openReconciler(context) : null;
 	const dashboard = await openWorkerDashboard(context, account.freshness, () => ({
 		...diagnostics.activity(),
 		migrationLag: migration.lag,
-		callers: callers.totals(),
-		traffic: callers.traffic.sample(performance.now()),
+		traffic: traffic.sample(performance.now()),
 		backups: backups?.manager?.state ?? null,
 		overload: frontEnd?.overload() ?? null,
 	}));
