@@ -190,6 +190,8 @@ export interface BackupState {
 	readonly newest: { readonly name: string; readonly at: number; readonly bytes: number; readonly revision: number } | null;
 	/** The time from which the backup age is measured: the time of the newest backup or, if there is none, when this member became the leader. */
 	readonly ageFrom: number;
+	/** The time since `ageFrom`, on the leader's monotonic clock. */
+	readonly ageMs: number;
 	/** True if `ageFrom` is more than two intervals ago. */
 	readonly isOverdue: boolean;
 	/** Time of the last test restore, or 0 if this leader knows of none. */
@@ -379,6 +381,8 @@ export interface ClusterWriteHistory {
 	readonly day: WriteSpan;
 	/** How far the clock of each responding member is ahead of the clock of the member that serves the page. */
 	readonly clocks: readonly { readonly id: string; readonly aheadMs: number }[];
+	/** When each process of a member started, as far as its peers have seen it, on that member's clock. */
+	readonly starts: readonly { readonly id: string; readonly at: number }[];
 }
 
 /** The response of /dashboard/past. */
