@@ -10,7 +10,7 @@ import { type Checked, checked, combined, type Diagnosis, type Finding, notCheck
 import { judgeMember, uncheckedMachine } from '../member/rules.ts';
 import { isTooOld, judgeVersions } from '../upgrade/rules.ts';
 import { mergeFindings } from './merge-findings.ts';
-import { judgeAlerts, MEMBER_DOWN } from './reachability.ts';
+import { ABSENCES, judgeAlerts } from './reachability.ts';
 import { awaitReports, type Reports } from './reports.ts';
 import {
 	alertToFinding,
@@ -117,7 +117,7 @@ function withNames(state: ClusterState, given: readonly FactsReport[]): ClusterS
 
 /** A member with a stale report may be only busy. It is down if its peers also cannot reach it. */
 export function isReportedDown({ id, isStale }: MemberRow, { alerts }: ClusterState): boolean {
-	return isStale && alerts.some(({ name, member }) => name === MEMBER_DOWN && member === id);
+	return isStale && alerts.some(({ name, member }) => ABSENCES.has(name) && member === id);
 }
 
 /** Queries a member even if its peers report it as down, because it may still be running. `given` holds the facts fetched from --endpoints. */
