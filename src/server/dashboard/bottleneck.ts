@@ -117,7 +117,7 @@ function adviceFor(saturated: Saturated, inputs: BottleneckInputs): Advice {
 	const used = inputs.threads.reduce((sum, each) => sum + (each.working ?? each.busy), 0);
 	if (inputs.freeCores < used * (GAIN_MIN * (isShared ? SEPARATION_COST : 1) - 1)) {
 		const free = `only ${inputs.freeCores.toFixed(1)} cores are free for more threads`;
-		return noSetting(`add CPUs, raise the CPU limit, or move clients to other members, because ${free}; with more CPUs, set ${quoted}`);
+		return noSetting(`add CPUs or raise the CPU limit, because ${free}; with more CPUs, set ${quoted}`);
 	}
 	return { settings, remedy: `set ${quoted} in its configuration file, and restart it` };
 }
@@ -133,13 +133,13 @@ function obstacleOf({ thread }: Saturated, inputs: BottleneckInputs): string | n
 	}
 	const divisible = Math.max(demandOf('api', threads), demandOf('watch', threads));
 	if (!sharesPorts && limitsGain(divisible)) {
-		return 'move clients to other members, or use a faster CPU; more workers help only with a TCP port on Linux';
+		return 'use a faster CPU; more workers help only with a TCP port on Linux';
 	}
 	const isSequential = connectionShare * GAIN_MIN > 1 && thread.busy < BUSY_WITH_QUEUE;
 	if (isSequential || limitsGain(divisible * connectionShare)) {
 		return `spread the work over more client connections, or reduce it; one connection carries ${percent(connectionShare)} of the traffic, and stays on one worker`;
 	}
-	return limitsGain(divisible / workersMax) ? 'add memory for more workers, or move clients to other members' : null;
+	return limitsGain(divisible / workersMax) ? 'add memory for more workers' : null;
 }
 
 /** Returns the lines of the configuration file that differ from today's. */
