@@ -81,7 +81,7 @@ test('dashboard: files: they have a strict CSP, are small, and are cached by ETa
 test('dashboard: files: both paths redirect to the page', async () => {
 	for (const path of ['/dashboard', '/mod/dashboard']) {
 		const response = await fetch(shown.clientUrl + path, { redirect: 'manual' });
-		assert.deepEqual([response.status, response.headers.get('location')], [302, `${path}/`]);
+		assert.deepEqual([response.status, response.headers.get('location')], [302, '/dashboard/']);
 	}
 });
 
