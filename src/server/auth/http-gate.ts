@@ -6,13 +6,14 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { must } from '../../base/assert.ts';
 import { CODES, codeRow } from '../../base/error-codes.ts';
 import type { Identity } from '../../state/auth/identity.ts';
+import { BASIC_CHALLENGE } from '../http/basic-credentials.ts';
 import { addressOf } from '../http/connection-caller.ts';
 import { type HttpRoute, pathOf, sendText } from '../http/router.ts';
 import type { Access } from './access.ts';
 import { auditedUser } from './audit.ts';
 import { truncated } from './audit-keys.ts';
 import { authorize } from './callers.ts';
-import { type HttpUsers, identifyRequest, readBasic } from './http-users.ts';
+import { type HttpUsers, identifyRequest, isFromScript, readBasic } from './http-users.ts';
 import { DIAGNOSTIC_PATHS, httpRuleOf, V2_DATA_PATHS } from './rules.ts';
 
 const UNAUTHORIZED: ReadonlySet<number> = new Set([
@@ -89,7 +90,7 @@ function refuse(request: IncomingMessage, response: ServerResponse, code: number
 	const text = `${(codeRow(code) ?? CODES.permission_denied).text}\n`;
 	request.resume();
 	if (UNAUTHORIZED.has(code)) {
-		sendText(response, 401, text, { 'WWW-Authenticate': 'Basic realm="quorate", charset="UTF-8"' });
+		sendText(response, 401, text, isFromScript(request) ? {} : { 'WWW-Authenticate': BASIC_CHALLENGE });
 	} else {
 		sendText(response, code === CODES.too_many_requests.code ? 429 : 403, text);
 	}

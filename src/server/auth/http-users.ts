@@ -1,6 +1,7 @@
 /** Authenticates an HTTP/1.1 request as a v3 user, by password (HTTP Basic), by token (with or without "Bearer"), or by client certificate. */
 import type { IncomingMessage } from 'node:http';
 import { CODES } from '../../base/error-codes.ts';
+import { SCRIPT_HEADER } from '../../protocol/interfaces/dashboard-login.ts';
 import type { AuthTable } from '../../state/auth/auth-table.ts';
 import { checkRoot, loggedIn } from '../../state/auth/check-user.ts';
 import { ANY_REVISION, type Identity } from '../../state/auth/identity.ts';
@@ -61,6 +62,11 @@ function readPassword(access: Access, name: string): { readonly storedHash: stri
 /** True if an Authorization header has the form of a token. */
 export function isToken(header: string): boolean {
 	return TOKEN.test(header);
+}
+
+/** True if the request is marked as that of the dashboard's script. Any client can set the mark, so it must not grant anything. */
+export function isFromScript({ headers }: IncomingMessage): boolean {
+	return headers[SCRIPT_HEADER.name] === SCRIPT_HEADER.value;
 }
 
 /** Parses a Basic Authorization header. Returns null if it is malformed or the user name is empty. */

@@ -31,6 +31,8 @@ export const HTTP_RULES: readonly (readonly [string, HttpRule])[] = [
 	/** A backup contains all of the cluster's data. */
 	['/backups', 'root'],
 	['/backups/', 'root'],
+	/** It refuses every request, and verifies no password. */
+	['/dashboard/logout', 'open'],
 	/** The dashboard shows only the keys that the user may read. */
 	['/dashboard/', 'known'],
 	['/mod/dashboard/', 'known'],

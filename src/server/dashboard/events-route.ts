@@ -1,10 +1,12 @@
 /**
  * GET /dashboard/events: a stream of server-sent events (SSE) that carries the cluster state once per second (cluster-states.ts). If ?tail= names a
  * key prefix (base64), the stream also carries `tail` events for changes under that prefix (key-tail.ts). ?after=REVISION resumes those events.
+ * The page's script also gets `login` events (dashboard-login.ts). Commands such as `top` take every event for a state, so they get none.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CODES } from '../../base/error-codes.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
+import type { DashboardLogin } from '../../protocol/interfaces/dashboard-login.ts';
 import type { TailBatch } from '../../protocol/interfaces/key-tail.ts';
 import { AuthTableCache } from '../../state/auth/auth-table.ts';
 import { checkRange } from '../../state/auth/check.ts';
@@ -12,6 +14,7 @@ import { checkRoot } from '../../state/auth/check-user.ts';
 import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import type { AuthFreshness } from '../auth/freshness.ts';
+import { isFromScript, isToken } from '../auth/http-users.ts';
 import { isV2Only, isV2Root } from '../auth/v2-root.ts';
 import { type HttpRoute, methodRoute, parametersOf, sendText } from '../http/router.ts';
 import type { ClusterStates } from './cluster-states.ts';
@@ -82,6 +85,10 @@ export function eventStreams(states: ClusterStates, worker: ApiWorker, freshness
 				return;
 			}
 			const by = eventsFor(identity);
+			if (by !== lastSent?.by && isFromScript(request)) {
+				const shown: DashboardLogin = { user: userOf(request, identity), isRedacted: by === redacted };
+				send(response, Buffer.from(`event: login\ndata: ${JSON.stringify(shown)}\n\n`));
+			}
 			// A dashboard that misses an event gets the full state next time.
 			lastSent = send(response, by.eventOf(state, lastSent)) ? { by, state } : null;
 		});
@@ -101,6 +108,14 @@ export function eventStreams(states: ClusterStates, worker: ApiWorker, freshness
 		}
 	};
 	return { route: methodRoute('GET', '/dashboard/events', handle), close };
+}
+
+function userOf({ headers: { authorization } }: IncomingMessage, { user, v2Login }: Identity): DashboardLogin['user'] {
+	const name = v2Login?.name ?? user;
+	if (name === '') {
+		return null;
+	}
+	return { name, method: authorization === undefined ? 'certificate' : isToken(authorization) ? 'token' : 'password' };
 }
 
 /** Returns false if the event was dropped because of backpressure. */

@@ -1,6 +1,6 @@
 /**
- * Serves the dashboard's static files, built from src/clients/dashboard, at /dashboard/ and at etcd 0.4's path /mod/dashboard/. The Content Security
- * Policy (CSP) forbids loading anything from other origins.
+ * Serves the dashboard's static files, built from src/clients/dashboard, at /dashboard/, to which etcd 0.4's path /mod/dashboard/ redirects. The
+ * Content Security Policy (CSP) forbids loading anything from other origins.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { allowOnly, type HttpRoute, pathOf, sendText } from '../http/router.ts';
@@ -12,26 +12,26 @@ export interface PageFile {
 	readonly gzipped: Uint8Array;
 }
 
+const PAGE_PATH = '/dashboard/';
 const POLICY =
 	"default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 /** `files` is keyed by name, with page.html as the index page. It is empty if the dashboard was not built. */
 export function pageRoutes(files: ReadonlyMap<string, PageFile>): readonly HttpRoute[] {
-	return ['/mod/dashboard/', '/dashboard/'].map((path) => ({
-		path,
-		handle: (request, response) => {
-			if (request.method !== 'HEAD' && !allowOnly('GET', request, response)) {
-				return;
-			}
-			const requested = pathOf(request.url ?? '/');
-			if (requested === path.slice(0, -1)) {
-				response.writeHead(302, { Location: path, 'Content-Length': 0 }).end();
-			} else {
-				const name = requested.slice(path.length);
-				sendFile(request, response, files.get(name === '' ? 'page.html' : name), files.size > 0);
-			}
-		},
-	}));
+	const handle: HttpRoute['handle'] = (request, response) => {
+		if (request.method !== 'HEAD' && !allowOnly('GET', request, response)) {
+			return;
+		}
+		const requested = pathOf(request.url ?? '/');
+		if (requested.startsWith(PAGE_PATH)) {
+			const name = requested.slice(PAGE_PATH.length);
+			sendFile(request, response, files.get(name === '' ? 'page.html' : name), files.size > 0);
+		} else {
+			// The page requests its data by relative paths, so it works only at its own path.
+			response.writeHead(302, { Location: PAGE_PATH, 'Content-Length': 0 }).end();
+		}
+	};
+	return ['/mod/dashboard/', PAGE_PATH].map((path) => ({ path, handle }));
 }
 
 function sendFile(request: IncomingMessage, response: ServerResponse, file: PageFile | undefined, isBuilt: boolean): void {

@@ -16,6 +16,7 @@ import type { ApiContext } from '../wiring.ts';
 import { ClusterStates, type PolledMember } from './cluster-states.ts';
 import { eventStreams } from './events-route.ts';
 import { keyRoutes } from './keys-route.ts';
+import { logoutRoute } from './logout-route.ts';
 import { OwnState } from './member-state.ts';
 import { OwnLoad } from './own-load.ts';
 import { makePace } from './pace.ts';
@@ -67,7 +68,7 @@ export async function openWorkerDashboard(
 		fetchRttHistory: (member) => peers.call(member, RTT_HISTORY, {}),
 		elections: () => [...own.elections(), ...states.elections],
 	});
-	const pages = pageRoutes(await readDashboardFiles());
+	const pages = [logoutRoute, ...pageRoutes(await readDashboardFiles())];
 	return {
 		routesOf: (txn: GatedUnary) => [streams.route, history, ...keyRoutes(worker, { writes, maxRequestBytes }, txn), spaceRoute(worker), ...pages],
 		/** Returns this member's report as JSON for another member's dashboard, or an empty string if it is unavailable. */

@@ -6,6 +6,9 @@ export interface BasicCredentials {
 	readonly password: string;
 }
 
+/** The value of WWW-Authenticate. All routes have one realm, so that a browser uses the dashboard's login for v2 keys too. */
+export const BASIC_CHALLENGE = 'Basic realm="quorate", charset="UTF-8"';
+
 const HEADER = /^basic ([A-Za-z0-9+/]*={0,2})$/i;
 const COLON = 0x3a;
 

@@ -7,6 +7,7 @@ import { V2_ERRORS, type V2ErrorName } from '../../state/v2/errors.ts';
 import { failureJson } from '../../state/v2/event-json.ts';
 import { goJsonString } from '../../state/v2/go-json.ts';
 import { decodeV2Response, type V2Context } from '../../state/v2/response-codec.ts';
+import { isFromScript } from '../auth/http-users.ts';
 import { auditResponse } from './audit-trail.ts';
 import type { Admission } from './auth/authorizer.ts';
 
@@ -14,6 +15,7 @@ type Headers = Readonly<Record<string, string>>;
 
 const JSON_TYPE = 'application/json';
 export const TEXT_TYPE = 'text/plain; charset=utf-8';
+const FORBIDDEN = 403;
 const TOO_MANY_REQUESTS = 429;
 const INSUFFICIENT = 'Insufficient credentials';
 
@@ -96,6 +98,9 @@ type Refused = Extract<Admission, { ok: false }>;
 export function refuseKeys(target: ReplyTarget, { busy }: Refused): void {
 	if (busy) {
 		sendKeyError(target, { error: 'raft_internal', cause: CODES.too_many_requests.text, status: TOO_MANY_REQUESTS });
+	} else if (isFromScript(target.response.req) && target.response.req.headers.authorization !== undefined) {
+		// After a 401, a browser discards its password, which would log a user without v2 keys out of the dashboard.
+		sendKeyError(target, { error: 'unauthorized', cause: INSUFFICIENT, status: FORBIDDEN });
 	} else {
 		sendKeyError(target, { error: 'unauthorized', cause: INSUFFICIENT });
 	}

@@ -16,7 +16,7 @@ import { GUEST, type KeyAccess, mayAccess, mayAdminister } from '../../../state/
 import type { Credentials } from '../../auth/credentials.ts';
 import { type HttpUsers, isToken } from '../../auth/http-users.ts';
 import { V2_NAMESPACE } from '../../auth/v2-root.ts';
-import { parseBasic } from '../../http/basic-credentials.ts';
+import { BASIC_CHALLENGE, parseBasic } from '../../http/basic-credentials.ts';
 import { addressOf, clientNameOf, issuerNamesOf, secureSocketOf } from '../../http/connection-caller.ts';
 import { inputOf } from '../../http/request-input.ts';
 import { auditAdmission } from '../audit-trail.ts';
@@ -58,8 +58,6 @@ const REFUSED: Admission = { ok: false, busy: false };
 const BUSY: Admission = { ok: false, busy: true };
 /** The v2 user as which the v3 root manages v2 users and roles. */
 const V2_ROOT = Buffer.from('root');
-/** Makes a browser send the credentials that it has stored for this member. The dashboard relies on this to read v2 keys. */
-const CHALLENGE = 'Basic realm="quorate", charset="UTF-8"';
 
 export class V2Authorizer {
 	readonly #ports: V2AuthorizerPorts;
@@ -106,7 +104,7 @@ export class V2Authorizer {
 			const may = isCurrent();
 			auditAdmission(response, user, may);
 			if (user === GUEST && !this.#options.anonymousAccess) {
-				response.setHeader('WWW-Authenticate', CHALLENGE);
+				response.setHeader('WWW-Authenticate', BASIC_CHALLENGE);
 			}
 			done(may ? { ok: true, user, identity: ANONYMOUS, isCurrent } : REFUSED);
 		};
@@ -198,7 +196,7 @@ export class V2Authorizer {
 				done({ ok: true, user: needsV2Root ? V2_ROOT : GUEST, identity: found, isCurrent });
 				return;
 			}
-			response.setHeader('WWW-Authenticate', CHALLENGE);
+			response.setHeader('WWW-Authenticate', BASIC_CHALLENGE);
 			done(found === CODES.too_many_requests.code ? BUSY : REFUSED);
 		});
 	}
