@@ -546,6 +546,8 @@ export interface RttHistory {
 	readonly day: RttSeries;
 	/** That member's client writes, if any are known. */
 	readonly writes?: WriteHistory;
+	/** When that member's latest processes started, in Unix milliseconds on its own clock. */
+	readonly starts?: readonly number[];
 	/** Unix milliseconds. Present only in the row of the reporting member itself, which has no RTTs. */
 	readonly clock?: number;
 }

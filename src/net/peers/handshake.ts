@@ -13,6 +13,8 @@ export const KNOWN_NAME_HEADER = 'x-quorate-known-name';
 export const ADVERTISED_HEADER = 'x-quorate-advertised';
 /** A random ID of the process, which distinguishes a member from its clone. */
 const PROCESS_HEADER = 'x-quorate-process';
+/** When the process started, in Unix milliseconds. The dashboard marks restarts with it. */
+const STARTED_HEADER = 'x-quorate-started';
 /** Every supported release sends this header, and no other release does. */
 const SUPPORTED_RELEASE_HEADER = 'x-quorate-storage-probes';
 
@@ -25,6 +27,7 @@ export function streamHeadersOf(advertiseUrls: readonly string[], checkMilliseco
 		[SUPPORTED_RELEASE_HEADER]: '1',
 		[PROGRESS_HEADER]: String(checkMilliseconds),
 		[PROCESS_HEADER]: randomUUID(),
+		[STARTED_HEADER]: String(Math.round(Date.now() - 1_000 * process.uptime())),
 		// The path of a Unix socket may contain characters that a header cannot.
 		[ADVERTISED_HEADER]: advertiseUrls.join(',').replace(/[^ -~]/g, '?'),
 	};
@@ -34,6 +37,12 @@ export function streamHeadersOf(advertiseUrls: readonly string[], checkMilliseco
 export function processIdOf(headers: HandshakeHeaders | undefined): ProcessId | null {
 	const id = headers?.[PROCESS_HEADER];
 	return typeof id === 'string' && headers?.[SUPPORTED_RELEASE_HEADER] !== undefined ? id : null;
+}
+
+/** Returns null if the sender does not report it. */
+export function startTimeOf(headers: HandshakeHeaders | undefined): number | null {
+	const at = Number(headers?.[STARTED_HEADER]);
+	return Number.isSafeInteger(at) && at > 0 ? at : null;
 }
 
 /** Both members log this text, so it names the one that is refused. */

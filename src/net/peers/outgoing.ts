@@ -10,7 +10,14 @@ import type { PeerFeatures } from '../../raft/input.ts';
 import { updateCommandFor } from '../../state/members/moved.ts';
 import { tcpInfoOf } from '../tcp-options.ts';
 import { cloneRefusalFor, PeerAdmission, type ProcessId } from './admission.ts';
-import { ADVERTISED_HEADER, type HandshakeHeaders, processIdOf, UNSUPPORTED_RELEASE_REMEDY, unsupportedReleaseRefusalFor } from './handshake.ts';
+import {
+	ADVERTISED_HEADER,
+	type HandshakeHeaders,
+	processIdOf,
+	startTimeOf,
+	UNSUPPORTED_RELEASE_REMEDY,
+	unsupportedReleaseRefusalFor,
+} from './handshake.ts';
 import { ConnectionPool, fetchText, type PeerRequest, type UpgradeRefusal } from './http-client.ts';
 import { type LinkConnection, PeerLink, REMOVED_REFUSAL } from './link.ts';
 import { LatencyMeter } from './meters.ts';
@@ -48,6 +55,7 @@ const LATE_RTTS_PER_CHECK = 5;
 const CLONE_REPORT_MILLISECONDS = 3_600_000;
 /** A rejected process may keep running and dialing, so each kind of rejection is logged only once in this time. */
 const REJECTION_LOG_MILLISECONDS = 60_000;
+const STARTS_MAX = 32;
 const CHANNEL_NAMES = { [CHANNEL.control]: 'control', [CHANNEL.bulk]: 'bulk' } as const;
 
 export class OutgoingPeer {
@@ -82,6 +90,8 @@ export class OutgoingPeer {
 	readonly #hour: HourRtts;
 	readonly #hourHistory = new RttHistoryRecorder(HOUR_HISTORY);
 	readonly #dayHistory = new RttHistoryRecorder(DAY_HISTORY);
+	/** When the peer's processes started, oldest first. */
+	#starts: readonly number[] = [];
 
 	constructor(address: PeerAddress, ports: OutgoingPeerPorts) {
 		this.address = address;
@@ -200,7 +210,7 @@ export class OutgoingPeer {
 
 	rttHistory(): RttHistory {
 		const now = performance.now();
-		return { id: this.address.id, hour: this.#hourHistory.steps(now), day: this.#dayHistory.steps(now) };
+		return { id: this.address.id, hour: this.#hourHistory.steps(now), day: this.#dayHistory.steps(now), starts: this.#starts };
 	}
 
 	close(): void {
@@ -320,6 +330,10 @@ export class OutgoingPeer {
 			this.#admission.setIncumbent(incumbent);
 			this.listedProcess = this.#control.isReversed ? this.listedProcess : incumbent;
 			this.otherState = null;
+			const startedAt = startTimeOf(this.connection?.headers);
+			if (startedAt !== null && !this.#starts.includes(startedAt)) {
+				this.#starts = [...this.#starts, startedAt].slice(-STARTS_MAX);
+			}
 			if (!this.admits(processIdOf(this.#bulk.connection?.headers))) {
 				this.#bulk.drop('the control connection leads to another process');
 			}

@@ -163,9 +163,10 @@ export const RTT_HISTORY: PeerRpc<Empty, readonly RttHistory[]> = {
 			respond(rows.map((row, i) => (i < WRITE_HISTORIES_MAX ? row : withoutCopy(row))));
 		}),
 	check: (text) =>
-		parseRows(text, ({ id, hour, day, writes, clock }) => {
+		parseRows(text, ({ id, hour, day, writes, starts, clock }) => {
 			const [ofHour, ofDay] = [readSteps(hour), readSteps(day)];
-			const optional = { ...(isWriteHistory(writes) ? { writes } : {}), ...(isCount(clock, 0) ? { clock } : {}) };
+			const hasStarts = Array.isArray(starts) && starts.length <= STEPS_MAX && starts.every((at) => isCount(at, 0));
+			const optional = { ...(isWriteHistory(writes) ? { writes } : {}), ...(hasStarts ? { starts } : {}), ...(isCount(clock, 0) ? { clock } : {}) };
 			return typeof id === 'string' && ofHour !== null && ofDay !== null ? { id, hour: ofHour, day: ofDay, ...optional } : null;
 		}),
 };

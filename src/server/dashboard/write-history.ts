@@ -15,7 +15,12 @@ export function clusterWriteHistory(reporters: readonly MemberHistory[], now: nu
 		const clock = history?.find((row) => row.id === id)?.clock;
 		return clock === undefined ? [] : [{ id, aheadMs: clock - receivedAt }];
 	});
-	return { hour: spanOf('hour', reporters, now), day: spanOf('day', reporters, now), clocks };
+	const rows = reporters.flatMap(({ history }) => history ?? []);
+	const starts = reporters.flatMap(({ id }) => {
+		const times = new Set(rows.flatMap((row) => (row.id === id ? (row.starts ?? []) : [])));
+		return [...times].map((at) => ({ id, at }));
+	});
+	return { hour: spanOf('hour', reporters, now), day: spanOf('day', reporters, now), clocks, starts };
 }
 
 function spanOf(span: keyof WriteHistory, reporters: readonly MemberHistory[], now: number): WriteSpan {
