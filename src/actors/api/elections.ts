@@ -14,7 +14,7 @@ export interface ObservedElection {
 	readonly leader: Slot;
 	/** Ticks since the leader became known. */
 	readonly ticksAgo: number;
-	/** Ticks between the last contact with the previous leader and this election. Null for the first leader since startup. */
+	/** Ticks between the last contact with the previous leader and this election. Null if this member had no leader since startup. */
 	readonly ticksWithout: number | null;
 	/** `boot`: the first leader found at startup. `silence`: this member's election timeout expired. `other`: another member started the election. */
 	readonly cause: 'boot' | 'silence' | 'other';
@@ -67,12 +67,19 @@ export class ElectionHistory {
 		} else {
 			const isFirst = this.#records.length === 0;
 			const cause = this.#wasSilent ? 'silence' : isFirst ? 'boot' : 'other';
-			this.#records.push({ term, leader, at: now, ticksWithout: isFirst ? null : now - (this.#lostAt ?? lastContactAt), cause });
+			const lostAt = this.#lostAt ?? lastContactAt;
+			this.#records.push({ term, leader, at: now, ticksWithout: this.#hadLeader(lostAt) ? now - lostAt : null, cause });
 			this.#records = this.#records.slice(-ELECTIONS_MAX);
 			this.#lostAt = null;
 			this.#wasSilent = false;
 		}
 		this.#leader = leader;
+	}
+
+	/** A member that starts receives the messages that a former leader has queued for it, even if that leader stepped down long ago. */
+	#hadLeader(lastContactAt: number): boolean {
+		const [first, second] = this.#records;
+		return first !== undefined && (second !== undefined || first.cause !== 'boot' || lastContactAt > first.at + 1);
 	}
 
 	list(now: number): readonly ObservedElection[] {

@@ -29,3 +29,11 @@ test('api: elections: a failed pre-vote is not an election', () => {
 	elections.record(changed('follower', 1, 2), 21);
 	assert.equal(elections.list(30).length, 1);
 });
+
+test("api: elections: a former leader's queued messages at startup do not begin a time without a leader", () => {
+	const elections = new ElectionHistory();
+	elections.record(changed('follower', 2, 3), 8);
+	elections.record(changed('follower', 3, NO_MEMBER, 14), 22);
+	elections.record(changed('follower', 3, 3), 22);
+	assert.equal(elections.list(30).at(-1)?.ticksWithout, null);
+});
