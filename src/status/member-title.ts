@@ -11,3 +11,8 @@ export function titleIn(members: readonly Parameters<typeof titleOf>[0][], id: s
 export function listOf(names: readonly string[]): string {
 	return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }
+
+/** A member publishes its name when it first joins the cluster. Until then, it is only a peer URL that `member add` or --initial-cluster has listed. */
+export function isUnstarted({ name, state }: { readonly name: string; readonly state: object | null }): boolean {
+	return name === '' && state === null;
+}

@@ -17,6 +17,7 @@ const ORDER: readonly (readonly string[])[] = [
 	['NOSPACE'],
 	['etcdMembersDown'],
 	[OTHER_CRITICAL],
+	['migrationInterrupted'],
 	['littleDisk'],
 	['actorSaturated', 'clientFlood'],
 	['memberOverloaded'],

@@ -6,7 +6,7 @@
 import { SLOW_RTT_MILLISECONDS } from '../../base/limits.ts';
 import { showAge, showMs } from '../../base/text/quantities.ts';
 import type { Alert, ElectionState, LinkState, MemberRow, MemberState, SlowCause } from '../../protocol/interfaces/dashboard-state.ts';
-import { listOf, titleIn, titleOf } from '../../status/member-title.ts';
+import { isUnstarted, listOf, titleIn, titleOf } from '../../status/member-title.ts';
 import type { Scrapes } from './alert-metrics.ts';
 import { inOrder } from './alert-order.ts';
 import { backupAlerts } from './backup-alerts.ts';
@@ -16,6 +16,7 @@ import type { Flood } from './floods.ts';
 import { brokenLinks, packetLoss, refusedUpgrades, reversedLinks } from './link-alerts.ts';
 import { membershipAlerts } from './membership-alerts.ts';
 import { metricAlerts, metricNotices } from './metric-alerts.ts';
+import { migrationAlerts } from './migration-alerts.ts';
 import { spaceAlerts } from './space-alerts.ts';
 
 export interface AlertInputs {
@@ -31,6 +32,7 @@ type NameOf = (id: string) => string;
 
 /** This alert contains a client address, so it is redacted for users other than root. */
 export const CLIENT_FLOOD = 'clientFlood';
+export const LEARNER_UNSTARTED = 'learnerNotStarted';
 const RTT_SAMPLES_MIN = 200;
 /** An alert about RTT spikes ends this long after the last one. */
 const SPIKE_AGE_MILLISECONDS_MAX = 15_000;
@@ -57,11 +59,12 @@ export function findAlerts({ members, causes: measured, floods, scrapes, now }: 
 	return inOrder([
 		...refusedUpgrades(running, namesOf),
 		...membership(members, silent),
-		...leadership(states, nameOf),
+		...leadership(members, states, nameOf),
 		...corruption(states, nameOf),
 		...spaceAlerts(members, states),
 		...outages,
 		...unpatchedAddons(states, nameOf),
+		...migrationAlerts(leaderOf(states)),
 		...floods.filter((flood) => outranksSaturation(flood, members)).map((flood) => floodAlert(flood, nameOf)),
 		...saturatedActors(running, causes, nameOf),
 		...floods.filter((flood) => !outranksSaturation(flood, members)).map((flood) => floodAlert(flood, nameOf)),
@@ -72,10 +75,7 @@ export function findAlerts({ members, causes: measured, floods, scrapes, now }: 
 		...causes.map((cause) => slowAlert(cause, nameOf, states)),
 		...slowToReport(members, silent).filter((alert) => !causes.some(({ member, cause }) => member === alert.member && cause === 'load')),
 		...fresh.flatMap((member) => metricAlerts(member, scrapes.get(member.id) ?? [])),
-		...backupAlerts(
-			states.flatMap(({ backups }) => backups ?? []),
-			now,
-		),
+		...backupAlerts(states.flatMap(({ backups }) => backups ?? [])),
 		...highRtt(states, causes, nameOf),
 		...brokenLinks(
 			members,
@@ -139,13 +139,14 @@ function membership(members: readonly MemberRow[], all: readonly MemberRow[]): r
 }
 
 /** Returns an alert that names the leaderless members, or reports a cluster-wide outage if no member has a leader. */
-function leadership(states: readonly MemberState[], nameOf: NameOf): readonly Alert[] {
+function leadership(members: readonly MemberRow[], states: readonly MemberState[], nameOf: NameOf): readonly Alert[] {
 	const lost = states.filter(({ leader }) => leader === '');
 	if (lost.length === 0) {
 		return [];
 	}
 	const isClusterWide = lost.length === states.length;
 	const names = listOf(lost.map(({ id }) => nameOf(id)));
+	const check = members.length === 1 ? 'check its log and its disk' : 'check that the members can reach each other';
 	return [
 		{
 			name: 'etcdNoLeader',
@@ -154,7 +155,7 @@ function leadership(states: readonly MemberState[], nameOf: NameOf): readonly Al
 			what: isClusterWide ? 'The cluster has no leader' : `${names} ${lost.length === 1 ? 'has' : 'have'} no leader`,
 			cause: `${names} cannot serve writes or linearizable reads.`,
 			remedy: isClusterWide
-				? 'wait a few seconds for an election; if no leader is elected, check that the members can reach each other'
+				? `wait a few seconds for an election; if no leader is elected, ${check}`
 				: 'check the network connections to the other members',
 		},
 	];
@@ -175,20 +176,40 @@ function corruption(states: readonly MemberState[], nameOf: NameOf): readonly Al
 }
 
 function down(members: readonly MemberRow[], silent: readonly MemberRow[]): readonly Alert[] {
+	return silent.map((member): Alert => {
+		const name = titleOf(member);
+		const effect = member.learner ? 'A learner does not count toward the quorum. ' : describeReserve(members, silent);
+		if (isUnstarted(member)) {
+			return {
+				name: member.learner ? LEARNER_UNSTARTED : 'etcdMembersDown',
+				severity: member.learner ? 'warning' : 'critical',
+				member: member.id,
+				what: `The ${member.learner ? 'learner' : 'member'} ${name} has not started`,
+				cause: `${effect}Its peer URL is ${listOf(member.peerUrls)}, and it has never joined the cluster.`,
+				remedy: `start it; if it runs, run quorate doctor on its machine; if it was added by mistake, run quorate ctl member remove ${member.id}`,
+			};
+		}
+		return {
+			name: 'etcdMembersDown',
+			severity: 'critical',
+			member: member.id,
+			what: `${name} is down`,
+			cause: `${effect}${name} ${describeSilence(member, members)}.`,
+			remedy: `restart it; if it does not start, run quorate doctor on its machine; if its disk is lost, run quorate member replace ${name}`,
+		};
+	});
+}
+
+/** Returns sentences with a trailing space, or '' while writes are unavailable, which has an alert of its own. */
+function describeReserve(members: readonly MemberRow[], silent: readonly MemberRow[]): string {
 	const { voters, up, needed } = count(members, silent);
 	const spare = up - needed;
-	const effect =
-		spare < 0
-			? ''
-			: `Writes continue: ${up} of ${voters} voting members are responding. ${spare === 0 ? 'If one more fails, writes stop.' : `${spare} more can fail without losing the quorum.`} `;
-	return silent.map((member) => ({
-		name: 'etcdMembersDown',
-		severity: 'critical',
-		member: member.id,
-		what: `${titleOf(member)} is down`,
-		cause: `${effect}${titleOf(member)} ${describeSilence(member, members)}.`,
-		remedy: `restart it; if it does not start, run quorate doctor on its machine; if its disk is lost, run quorate member replace ${titleOf(member)}`,
-	}));
+	const followed = members.flatMap(({ isStale, state }) => (isStale || state === null ? [] : [state.leader]));
+	const lacksLeader = followed.length > 0 && followed.every((leader) => leader === '' || silent.some(({ id }) => id === leader));
+	if (spare < 0 || lacksLeader) {
+		return '';
+	}
+	return `Writes continue: ${up} of ${voters} voting members are responding. ${spare === 0 ? 'If one more fails, writes stop.' : `${spare} more can fail without losing the quorum.`} `;
 }
 
 /** Without a report of the member or a response to a peer's probe, its age shows only when polling began. */

@@ -20,8 +20,8 @@ const UNITS = [
 ] as const;
 
 /** `states` holds the backup status of each member that reports one, normally only the leader. Only the first element is used. */
-export function backupAlerts(states: readonly BackupState[], now: number): readonly Alert[] {
-	return states.slice(0, 1).flatMap(({ isOverdue, newest, ageFrom, problem, place: target }): readonly Alert[] => {
+export function backupAlerts(states: readonly BackupState[]): readonly Alert[] {
+	return states.slice(0, 1).flatMap(({ isOverdue, newest, ageMs, problem, place: target }): readonly Alert[] => {
 		if (!isOverdue && problem === null) {
 			return [];
 		}
@@ -29,7 +29,7 @@ export function backupAlerts(states: readonly BackupState[], now: number): reado
 			problem === null
 				? { what: 'The backup is taking too long', remedy: 'check the log of the leader for the duration of the last backup' }
 				: (PROBLEMS[problem.kind] ?? OTHER);
-		const last = newest === null ? `No backup was found in ${target}.` : `The last successful backup is ${agoText(now - ageFrom)} old.`;
+		const last = newest === null ? `No backup was found in ${target}.` : `The last successful backup is ${agoText(ageMs)} old.`;
 		return [
 			{
 				name: isOverdue ? 'quorateBackupOverdue' : 'quorateBackupFailed',

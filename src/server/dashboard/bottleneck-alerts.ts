@@ -4,6 +4,7 @@ import type { Flood } from './floods.ts';
 
 /** A saturated member is slow to report, so reports up to this age count. */
 const AGE_MILLISECONDS_MAX = 10_000;
+const CLIENT_ROLES: ReadonlySet<string> = new Set(['api', 'watch']);
 
 /** Skips a member whose threads seem saturated because it is short of CPU or has a slow disk. Those causes have their own alerts. */
 export function saturatedActors(members: readonly MemberRow[], causes: readonly SlowCause[], nameOf: (id: string) => string): readonly Alert[] {
@@ -12,10 +13,13 @@ export function saturatedActors(members: readonly MemberRow[], causes: readonly 
 		if (bottleneck === null || ageMs > AGE_MILLISECONDS_MAX || state?.isShortOfCpu === true) {
 			return [];
 		}
-		const { cause, remedy, settings } = bottleneck;
+		const { cause, role, settings } = bottleneck;
 		if (settings.length === 0 && causes.some((each) => each.member === id && each.cause === 'disk')) {
 			return [];
 		}
+		// A member diagnoses only its own machine, and other members can take over only the work for clients.
+		const canMove = settings.length === 0 && CLIENT_ROLES.has(role) && members.some((other) => other.id !== id && !other.learner);
+		const remedy = `${bottleneck.remedy}${canMove ? '; or move clients to other members' : ''}`;
 		return [{ name: 'actorSaturated', severity: 'warning', member: id, what: titleOf(bottleneck, nameOf(id)), cause, remedy }];
 	});
 }

@@ -176,7 +176,8 @@ export class ClusterStates {
 			const ageMs = isStale && report === undefined ? Math.max(waitedMs, this.#silenceOf(record.id, now)) : waitedMs;
 			return { id: record.id, name, peerUrls, clientUrls, learner, isSelf: record.id === memberId, state: report?.state ?? null, ageMs, isStale };
 		});
-		members.sort((a, b) => (a.name + a.id < b.name + b.id ? -1 : 1));
+		// A member without a name comes last, so that adding one does not change the positions and colors of the others.
+		members.sort((a, b) => Number(a.name === '') - Number(b.name === '') || (`${a.name} ${a.id}` < `${b.name} ${b.id}` ? -1 : 1));
 		const at = Date.now();
 		const causes = this.#causes.find(members, (id) => this.#floods.busyOf(id));
 		const inputs = { members, causes, floods: this.#floods.find(members), scrapes: this.#scrapes, now: at };

@@ -255,7 +255,7 @@ function proposals(member: MemberRow, span: Span): readonly Alert[] {
 			member: member.id,
 			what: `Writes are failing on ${titleOf(member)}`,
 			cause: `${rate.toFixed(1)} proposals fail per second because there is no leader, or no quorum responds in time.`,
-			remedy: 'check the elections and the follower latencies in the Leader latency view',
+			remedy: 'check the elections and the stages of a write in the Leader latency view',
 		},
 	];
 }

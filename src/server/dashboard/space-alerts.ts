@@ -9,7 +9,6 @@ const NEARLY_FULL_SHARE = 0.95;
 const CLEARED_SHARE = 0.9;
 const REJECTS = 'The cluster rejects puts, but still serves reads and deletes.';
 const CLEARS = 'The alarm clears automatically once space is freed.';
-const QUOTA_REMEDY = 'compact the history, after deleting keys if necessary, or restart each member with a larger --quota-backend-bytes';
 
 /** `states` are the fresh reports. */
 export function spaceAlerts(members: readonly MemberRow[], states: readonly MemberState[]): readonly Alert[] {
@@ -38,7 +37,7 @@ function noSpace(raisers: readonly string[], members: readonly MemberRow[]): rea
 			...about,
 			member: short.length === 1 ? (short[0]?.id ?? '') : '',
 			what: short.length === 1 ? `The disk of ${names} is nearly full` : `The disks of ${names} are nearly full`,
-			cause: `${REJECTS} Fewer than a majority of the voting members have free disk space. ${CLEARS}`,
+			cause: `${REJECTS} ${voters.length === 1 ? '' : 'Fewer than a majority of the voting members have free disk space. '}${CLEARS}`,
 			remedy: `free ${listOf(short.map((member) => `${missingSpace(member.state)} on the disk of ${titleOf(member)}`))}, by removing other files or enlarging the disk`,
 		});
 	}
@@ -47,20 +46,20 @@ function noSpace(raisers: readonly string[], members: readonly MemberRow[]): rea
 	const full = raised.find(({ state }) => state?.role === 'leader') ?? raised[0] ?? fullStores[0];
 	if (full?.state != null) {
 		const cause = `${REJECTS} It uses ${sizes(full.state)} of its quota. ${CLEARS}`;
-		alerts.push({ ...about, member: full.id, what: `The store of ${titleOf(full)} is full`, cause, remedy: QUOTA_REMEDY });
+		alerts.push({ ...about, member: full.id, what: `The store of ${titleOf(full)} is full`, cause, remedy: quotaRemedy(full.state, members) });
 	}
 	if (alerts.length > 0) {
 		return alerts;
 	}
 	const [member = ''] = raisers;
 	const what = `The NOSPACE alarm of ${titleIn(members, member)} is still active`;
-	const remedy = 'wait a few seconds; if the alarm stays, check the disks of the members that are down';
+	const remedy = `wait a few seconds; if the alarm stays, check ${members.length === 1 ? 'its disk' : 'the disks of the members that are down'}`;
 	return [{ ...about, member, what, cause: `${REJECTS} The stores are below their quota, and a majority last reported free disk space.`, remedy }];
 }
 
 /** A warning, because writes continue while a majority has space. */
 function shortDisk(state: MemberState, members: readonly MemberRow[], hasAlarm: boolean): Alert {
-	const effect = hasAlarm ? '' : 'Writes continue while a majority of the voting members have space. ';
+	const effect = hasAlarm || members.length === 1 ? '' : 'Writes continue while a majority of the voting members have space. ';
 	return {
 		name: 'littleDisk',
 		severity: 'warning',
@@ -78,8 +77,13 @@ function nearlyFullStore(state: MemberState, members: readonly MemberRow[]): Ale
 		member: state.id,
 		what: `The store of ${titleIn(members, state.id)} is nearly full`,
 		cause: `It uses ${sizes(state)} of its quota. At 100 % the cluster rejects puts.`,
-		remedy: QUOTA_REMEDY,
+		remedy: quotaRemedy(state, members),
 	};
+}
+
+function quotaRemedy({ revision }: MemberState, members: readonly MemberRow[]): string {
+	const restart = `restart ${members.length === 1 ? 'the' : 'each'} member with a larger --quota-backend-bytes`;
+	return `run quorate ctl compaction ${revision} to discard the history; if that is not enough, find large prefixes with quorate du, delete keys and compact again, or ${restart}`;
 }
 
 /** Twice the space at which a member recovers, because writes consume some of it in the meantime. */

@@ -246,3 +246,32 @@ test('dashboard alerts: a flood precedes a saturated actor only if it delays oth
 	};
 	assert.deepEqual([first([], 950), first([], 900), first(['api-workers: 2'], 950)], ['clientFlood', 'actorSaturated', 'actorSaturated']);
 });
+
+test('dashboard alerts: a member that has not started is told from one that is down, and only a voter is critical', () => {
+	const unstarted = (learner: boolean) => {
+		const [alert] = find([row('a'), row('b'), row('c'), row('d', {}, { name: '', state: null, isStale: true, learner })]);
+		return [alert?.what, alert?.severity, alert?.remedy.includes('member replace')];
+	};
+	assert.deepEqual(unstarted(true), ['The learner d has not started', 'warning', false]);
+	assert.deepEqual(unstarted(false), ['The member d has not started', 'critical', false]);
+});
+
+test('dashboard alerts: writes are not said to continue while the members follow a dead leader', () => {
+	const [alert] = find([row('a', { role: 'leader' }, { isStale: true, isSelf: false }), row('b', {}, { isSelf: true }), row('c')]);
+	assert.match(alert?.cause ?? '', /^ma has not responded/);
+});
+
+test('dashboard alerts: only a member with other voters is told to move its clients', () => {
+	const bottleneck = { threads: ['api/0'], role: 'api', settings: [], cause: '', remedy: 'add CPUs' };
+	const saturated = row('a', { load: { seconds: 5, threads: [], bottleneck, isUndecided: false } });
+	assert.deepEqual(
+		[[saturated], [saturated, row('b'), row('c')]].map((members) => find(members)[0]?.remedy),
+		['add CPUs', 'add CPUs; or move clients to other members'],
+	);
+});
+
+test('dashboard alerts: a migration raises an alert only while it cannot follow etcd', () => {
+	const migration = { phase: 'following', equalRevision: 0, equalMs: null, blockers: ['following etcd was interrupted'] };
+	const namesWith = (lag: number | null) => namesOf([row('a', { role: 'leader', migration: { ...migration, lag } })]);
+	assert.deepEqual([namesWith(0), namesWith(null)], [[], ['migrationInterrupted']]);
+});

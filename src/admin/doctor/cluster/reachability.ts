@@ -4,12 +4,14 @@
  */
 
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
+import { LEARNER_UNSTARTED } from '../../../server/dashboard/alerts.ts';
 import { connectionRemedy, refusalAt } from '../../../server/dashboard/link-alerts.ts';
 import { titleOf } from '../../../status/member-title.ts';
 import { type Finding, listOf } from '../finding.ts';
 import { alertToFinding } from './rules.ts';
 
-export const MEMBER_DOWN = 'etcdMembersDown';
+/** The alerts about a member that its peers cannot reach. */
+export const ABSENCES: ReadonlySet<string> = new Set(['etcdMembersDown', LEARNER_UNSTARTED]);
 const TOO_FEW = 'etcdInsufficientMembers';
 
 export interface Reachability {
@@ -30,9 +32,9 @@ interface FailedDial {
 export function judgeAlerts({ state, responding, own }: Reachability): readonly Finding[] {
 	const { members, alerts } = state;
 	const reporting = [...members.filter(({ id, isStale }) => !isStale && !own.some((row) => row.id === id)), ...own];
-	const down = new Set(alerts.filter(({ name }) => name === MEMBER_DOWN).map(({ member }) => member));
+	const down = new Set(alerts.filter(({ name }) => ABSENCES.has(name)).map(({ member }) => member));
 	const cutOff = members.filter(({ id, isStale }) => down.has(id) && responding.has(id) && (isStale || failedDials(id, reporting).length > 0));
-	const kept = alerts.filter(({ name, member }) => name !== MEMBER_DOWN || !cutOff.some(({ id }) => id === member));
+	const kept = alerts.filter(({ name, member }) => !ABSENCES.has(name) || !cutOff.some(({ id }) => id === member));
 	const self = members.find(({ isSelf }) => isSelf);
 	return [
 		...cutOff.map((member) => unreachable(own.find(({ id }) => id === member.id) ?? member, failedDials(member.id, reporting), self)),

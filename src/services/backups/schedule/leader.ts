@@ -16,8 +16,6 @@ import type { MakerReport } from './maker.ts';
 
 /** The leader's state. */
 export interface ScheduleState extends BackupState {
-	/** The time since `ageFrom`, on the leader's monotonic clock. */
-	readonly ageMs: number;
 	/** The name of a backup that is dated in the future, or empty. */
 	readonly futureBackup: string;
 }
