@@ -1,6 +1,5 @@
-/** The dashboard's root component: the navigation bar, the stale-data banner, the health headline and the current view. Number keys switch views. */
+/** The dashboard's root component: the navigation bar, the login, the health headline and the current view. Number keys switch views. */
 import { useEffect, useState } from 'preact/hooks';
-import { showAge } from '../../base/text/quantities.ts';
 import type { Alert, ClusterState } from '../../protocol/interfaces/dashboard-state.ts';
 import { titleOf } from '../../status/member-title.ts';
 import { AlertsView } from './alerts/view.tsx';
@@ -8,10 +7,13 @@ import { MigrationPanel } from './cluster/migration.tsx';
 import { ClusterView } from './cluster/view.tsx';
 import { type Live, useLive } from './data/live.ts';
 import { addressOf, parseRoute, type Route } from './data/route.ts';
+import { HiddenNote, LoggedIn, LoginRequest, useLogout } from './frame/login.tsx';
+import { outageOf } from './frame/outage.ts';
 import { KeysView } from './keys/view.tsx';
-import { Headline } from './latency/headline.tsx';
+import { AlertBanner, Headline } from './latency/headline.tsx';
 import { LatencyView } from './latency/view.tsx';
 import { LoadView } from './load/view.tsx';
+import { setPresent } from './parts/local-time.ts';
 import { SpaceView } from './space/view.tsx';
 import { ThreadsView } from './threads/view.tsx';
 
@@ -30,26 +32,17 @@ const QUIET_ALERTS: ReadonlySet<string> = new Set(['etcdDatabaseHighFragmentatio
 export function App() {
 	const live = useLive();
 	const route = useRoute();
+	const logout = useLogout(live);
+	useShortcuts();
+	const { state, login } = live;
 	const view = VIEWS.find(({ name }) => name === route.view)?.name ?? VIEWS[0].name;
-	const alerts = live.state === null ? [] : [...live.state.alerts, ...live.state.notices];
-	useEffect(() => {
-		const pressed = (event: KeyboardEvent): void => {
-			const isTyping = event.target instanceof HTMLElement && /^(INPUT|TEXTAREA|SELECT)$/.test(event.target.tagName);
-			const chosen = VIEWS[Number(event.key) - 1];
-			if (chosen !== undefined && !isTyping && !event.ctrlKey && !event.metaKey && !event.altKey) {
-				location.hash = addressOf(chosen.name);
-			}
-		};
-		addEventListener('keydown', pressed);
-		return () => removeEventListener('keydown', pressed);
-	}, []);
+	const isRefused = live.problem?.kind === 'refused';
+	const outage = outageOf(live);
+	const alerts = state === null ? [] : [...state.alerts, ...state.notices];
+	const alertCount = isRefused ? 0 : alerts.length + (outage === null ? 0 : 1);
+	setPresent(state?.at ?? 0);
 	return (
 		<>
-			{live.state !== null && live.silentSeconds > 0 && (
-				<div class="stale-banner" role="alert">
-					No update from this member for {showAge(1_000 * live.silentSeconds)}: the data below is stale.
-				</div>
-			)}
 			<header>
 				<strong>quorate</strong>
 				<nav aria-label="Views">
@@ -61,14 +54,33 @@ export function App() {
 							{...(name === view ? { 'aria-current': 'page' as const } : {})}
 						>
 							{title}
-							{name === 'alerts' && alerts.length > 0 ? ` (${alerts.length})` : ''}
+							{name === 'alerts' && alertCount > 0 ? ` (${alertCount})` : ''}
 						</a>
 					))}
 				</nav>
-				{live.state !== null && <ServedBy state={live.state} />}
+				{state !== null && !isRefused && (
+					<div class="faint seen">
+						<ServedBy state={state} />
+						{login !== null && <LoggedIn login={login} onLogOut={logout.begin} />}
+					</div>
+				)}
 			</header>
 			<main>
-				{live.state === null ? <p>Waiting for data…</p> : <View route={{ ...route, view }} live={live} state={live.state} alerts={alerts} />}
+				{isRefused && <LoginRequest login={login} hasLoggedOut={logout.phase !== 'none'} />}
+				{logout.phase === 'failed' && (
+					<p class="bad" role="alert">
+						You are still logged in. Close the browser to make it forget the password.
+					</p>
+				)}
+				{outage !== null && <AlertBanner alert={outage} />}
+				{state === null && outage === null && !isRefused && <p>Waiting for data…</p>}
+				{/* After a refusal, the view is only hidden, so that the same user finds any typed text again. A logout or another user discards it. */}
+				{state !== null && !(isRefused && logout.phase !== 'none') && (
+					<div key={login?.user?.name} hidden={isRefused} class={outage === null ? '' : 'outdated'}>
+						{login?.isRedacted === true && <HiddenNote login={login} />}
+						<View route={{ ...route, view }} live={live} state={state} alerts={alerts} isOutdated={outage !== null} />
+					</div>
+				)}
 			</main>
 		</>
 	);
@@ -77,7 +89,7 @@ export function App() {
 function ServedBy({ state: { members, clusterId } }: { readonly state: ClusterState }) {
 	const self = members.find(({ isSelf }) => isSelf);
 	return (
-		<span class="faint seen">
+		<span>
 			{self !== undefined && `served by ${titleOf(self)}, `}cluster {clusterId}
 		</span>
 	);
@@ -88,28 +100,26 @@ interface ViewProps {
 	readonly live: Live;
 	readonly state: ClusterState;
 	readonly alerts: readonly Alert[];
+	/** True while the page gets no updates, which means that `state` and `alerts` are stale. */
+	readonly isOutdated: boolean;
 }
 
-function View({ route, live, state, alerts }: ViewProps) {
+function View(props: ViewProps) {
+	const { route, live, state, alerts, isOutdated } = props;
 	const headlineAlerts = alerts.filter(({ name }) => !QUIET_ALERTS.has(name));
-	const isOutdated = live.isDisconnected || live.silentSeconds > 0;
 	const isFirst = route.view === 'latency';
 	return (
 		<>
-			{(isFirst || ((headlineAlerts.length > 0 || isOutdated) && route.view !== 'alerts')) && (
-				<Headline state={state} alerts={headlineAlerts} isShort={!isFirst} isOutdated={isOutdated} />
+			{!isOutdated && (isFirst || (headlineAlerts.length > 0 && route.view !== 'alerts')) && (
+				<Headline state={state} alerts={headlineAlerts} isShort={!isFirst} />
 			)}
 			{(isFirst || route.view === 'cluster') && <MigrationPanel state={state} />}
-			{isFirst ? (
-				<LatencyView state={state} live={live} alerts={headlineAlerts} params={route.params} />
-			) : (
-				<SecondaryView route={route} live={live} state={state} alerts={alerts} />
-			)}
+			{isFirst ? <LatencyView state={state} live={live} alerts={headlineAlerts} params={route.params} /> : <SecondaryView {...props} />}
 		</>
 	);
 }
 
-function SecondaryView({ route: { view, params }, live, state, alerts }: ViewProps) {
+function SecondaryView({ route: { view, params }, live, state, alerts, isOutdated }: ViewProps) {
 	switch (view) {
 		case 'cluster':
 			return <ClusterView state={state} live={live} />;
@@ -122,8 +132,22 @@ function SecondaryView({ route: { view, params }, live, state, alerts }: ViewPro
 		case 'space':
 			return <SpaceView state={state} params={params} />;
 		default:
-			return <AlertsView alerts={alerts} />;
+			return <AlertsView alerts={alerts} isOutdated={isOutdated} />;
 	}
+}
+
+function useShortcuts(): void {
+	useEffect(() => {
+		const pressed = (event: KeyboardEvent): void => {
+			const isTyping = event.target instanceof HTMLElement && /^(INPUT|TEXTAREA|SELECT)$/.test(event.target.tagName);
+			const chosen = VIEWS[Number(event.key) - 1];
+			if (chosen !== undefined && !isTyping && !event.ctrlKey && !event.metaKey && !event.altKey) {
+				location.hash = addressOf(chosen.name);
+			}
+		};
+		addEventListener('keydown', pressed);
+		return () => removeEventListener('keydown', pressed);
+	}, []);
 }
 
 /** A hook that returns the current route (route.ts) and re-renders when the URL fragment changes. */

@@ -48,6 +48,11 @@ test('dashboard: certificate: the page shows the cluster and the keys without a 
 	await page.getByText('secret').first().waitFor();
 });
 
+test('dashboard: certificate: the header names the user and the method, and offers no logout', async () => {
+	await page.goto(`${url}/dashboard/`);
+	assert.equal((await page.locator('[data-login]').textContent())?.trim(), 'logged in as root by certificate');
+});
+
 test('dashboard: certificate: a link from another site opens the page', async () => {
 	await openOtherSite();
 	await page.locator('a').click();

@@ -13,6 +13,8 @@ import { MemberSet } from './member-set.ts';
 export type ClusterOptions = Omit<MemberOptions, 'name' | 'dataDir'> & {
 	/** Puts a relay in front of the peer port of each founding member. */
 	readonly hasRelays?: boolean;
+	/** Each member's name is this and its number. Default: m. */
+	readonly namePrefix?: string;
 };
 
 const CATCH_UP_MS = 60_000;
@@ -104,7 +106,7 @@ export class Cluster extends MemberSet<Member> {
 export function startCluster(count: number, options: ClusterOptions = {}): Promise<Cluster> {
 	return withFreshPorts(async () => {
 		const directory = makeTempDirectory('cluster');
-		const names = Array.from({ length: count }, (_, i) => `m${i + 1}`);
+		const names = Array.from({ length: count }, (_, i) => `${options.namePrefix ?? 'm'}${i + 1}`);
 		const addresses = await makeAddresses(names, directory, options.hasRelays);
 		const initialCluster = formatInitialCluster(addresses);
 		const cluster = new Cluster(

@@ -2,11 +2,12 @@
 import type { Alert } from '../../../protocol/interfaces/dashboard-state.ts';
 import { StatusIcon } from '../latency/headline.tsx';
 
-export function AlertsView({ alerts }: { readonly alerts: readonly Alert[] }) {
+export function AlertsView({ alerts, isOutdated }: { readonly alerts: readonly Alert[]; readonly isOutdated: boolean }) {
 	return (
 		<>
 			<h2>Alerts</h2>
-			{alerts.length === 0 && (
+			{isOutdated && <p>The current alerts are unknown.{alerts.length > 0 && ' These were active at the last update:'}</p>}
+			{alerts.length === 0 && !isOutdated && (
 				<section class="headline good">
 					<StatusIcon kind="good" />
 					<p>No active alerts.</p>

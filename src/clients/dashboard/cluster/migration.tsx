@@ -12,24 +12,29 @@ export function MigrationPanel({ state: { members } }: { readonly state: Cluster
 	}
 	const { phase, lag, blockers } = migration;
 	return (
-		<section class="panel" aria-label="Migration from etcd" data-migration={phase}>
+		<section class="panel migration" aria-label="Migration from etcd" data-migration={phase}>
 			<p>
 				<strong>Migration from etcd: {phase}.</strong> {lag !== null && `Lag: ${lag} ${lag === 1 ? 'revision' : 'revisions'}. `}
 				{describeHashes(migration)}
 			</p>
 			{blockers.map((blocker) => (
-				<p key={blocker}>Cutover blocked: {blocker}.</p>
+				<p key={blocker} class={phase === 'switched' || phase === 'failed' ? 'bad' : 'warn'}>
+					{phase === 'switched' ? 'After the cutover' : 'Cutover blocked'}: {blocker}.
+				</p>
 			))}
-			{phase === 'following' && blockers.length === 0 && <p class="faint">Nothing blocks the cutover.</p>}
+			{phase === 'following' && blockers.length === 0 && (
+				<p class="faint">The leader finds nothing that blocks the cutover. Confirm it with quorate migrate status.</p>
+			)}
 		</section>
 	);
 }
 
-function describeHashes({ equalRevision, equalMs }: MigrationState): string {
+function describeHashes({ equalRevision, equalMs, lag }: MigrationState): string {
 	if (equalRevision === 0) {
 		return '';
 	}
-	return equalMs === null
+	// The lag is unknown while etcd is not being followed, and the hashes are then not compared either.
+	return equalMs === null || lag === null
 		? `The hashes were last equal at revision ${equalRevision}.`
 		: `The hashes have been equal for ${showAge(equalMs)}, most recently at revision ${equalRevision}.`;
 }

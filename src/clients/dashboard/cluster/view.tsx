@@ -4,12 +4,14 @@ import { type Scrape, samplesOf, totalOf } from '../../../base/text/metric-lines
 import { showAge, showBytes, showRate } from '../../../base/text/quantities.ts';
 import type { ClusterState, DiskReport, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { entriesBehind } from '../../../status/follower-stats.ts';
-import { titleIn, titleOf } from '../../../status/member-title.ts';
+import { isUnstarted, titleIn, titleOf } from '../../../status/member-title.ts';
 import { leaderOf } from '../../../status/stream-state.ts';
+import { onPageClock } from '../data/clocks.ts';
 import type { Live } from '../data/live.ts';
 import { showTime } from '../parts/local-time.ts';
 import { levelsOf, ratesOf, Sparkline } from '../parts/sparkline.tsx';
 import { Table } from '../parts/table.tsx';
+import { isBeforeCutover } from './migration-phase.ts';
 
 const COLUMNS = [
 	{ title: 'member' },
@@ -32,7 +34,7 @@ const LAG_MILLISECONDS_MAX = 60_000;
 export function ClusterView({ state, live }: { readonly state: ClusterState; readonly live: Live }) {
 	const leader = leaderOf(state);
 	const leaderScrapes = live.scrapes.get(leader?.id ?? '') ?? [];
-	const alarms = state.members.find(({ isSelf }) => isSelf)?.state?.alarms ?? [];
+	const clocks = live.writeHistory?.clocks ?? [];
 	return (
 		<>
 			<h2>Members</h2>
@@ -44,24 +46,16 @@ export function ClusterView({ state, live }: { readonly state: ClusterState; rea
 					data: { member: titleOf(member) },
 					cells: cellsOf(member, {
 						lagEntries: entriesBehind(member, leader?.state ?? null),
-						lag: member.id === leader?.id ? 0 : lagOf(member, leaderScrapes),
+						lag: member.id === leader?.id && !member.isStale ? 0 : lagOf(member, leaderScrapes),
 						scrapes: live.scrapes.get(member.id) ?? [],
+						uptimeMs: state.at - onPageClock(clocks, member.id, member.state?.startedAt ?? 0),
 					}),
 				}))}
 			/>
 			<ClientUrls state={state} />
-			<h2>Alarms</h2>
-			{alarms.length === 0 ? (
-				<p class="good">✓ No active alarms.</p>
-			) : (
-				alarms.map(({ kind, member }) => (
-					<p class="bad" key={kind + member}>
-						✕ {kind} on {titleIn(state.members, member)}
-					</p>
-				))
-			)}
+			<Alarms state={state} />
 			<CorruptionCheck state={state} live={live} />
-			<Backups state={state} />
+			<Backups state={state} isHidden={live.login?.isRedacted === true} />
 			<Certificates state={state} live={live} />
 		</>
 	);
@@ -71,10 +65,10 @@ export function ClusterView({ state, live }: { readonly state: ClusterState; rea
  * Estimates the apply lag: the milliseconds since the leader had the applied index that this member has now. Scrapes are one second apart, so 0 means
  * less than a second. Returns null if the lag is unknown or exceeds LAG_MILLISECONDS_MAX.
  */
-function lagOf({ state }: MemberRow, leaderScrapes: readonly Scrape[]): number | null {
+function lagOf({ state, isStale }: MemberRow, leaderScrapes: readonly Scrape[]): number | null {
 	const applied = (scrape: Scrape): number => totalOf(scrape.samples, 'quorate_raft_applied_index');
 	const newest = leaderScrapes.at(-1);
-	if (state === null || newest === undefined) {
+	if (state === null || isStale || newest === undefined) {
 		return null;
 	}
 	if (applied(newest) <= state.applied) {
@@ -90,22 +84,17 @@ interface CellsProps {
 	readonly lagEntries: number | null;
 	readonly lag: number | null;
 	readonly scrapes: readonly Scrape[];
+	readonly uptimeMs: number;
 }
 
-function cellsOf(member: MemberRow, { lagEntries, lag, scrapes }: CellsProps): readonly ComponentChildren[] {
-	const { state, isStale, ageMs } = member;
+function cellsOf(member: MemberRow, { lagEntries, lag, scrapes, uptimeMs }: CellsProps): readonly ComponentChildren[] {
+	const { state, isStale } = member;
 	const name = (
 		<>
-			<strong>{titleOf(member)}</strong> <span class="faint">{member.id}</span>
+			<strong>{titleOf(member)}</strong> {member.name !== '' && <span class="faint">{member.id}</span>}
 		</>
 	);
-	const role = isStale ? (
-		<span class="bad">no response for {showAge(ageMs)}</span>
-	) : member.learner ? (
-		'learner'
-	) : (
-		(state?.role.replace('_', '-') ?? '')
-	);
+	const role = <Role member={member} />;
 	if (state === null) {
 		return [name, role, ...new Array<string>(COLUMNS.length - 2).fill('–')];
 	}
@@ -117,7 +106,7 @@ function cellsOf(member: MemberRow, { lagEntries, lag, scrapes }: CellsProps): r
 		state.term,
 		state.version,
 		<span key="age" class="whole">
-			{isStale ? '–' : showAge(Date.now() - state.startedAt)}
+			{isStale ? '–' : showAge(uptimeMs)}
 		</span>,
 		state.lastIndex,
 		<>
@@ -134,6 +123,38 @@ function cellsOf(member: MemberRow, { lagEntries, lag, scrapes }: CellsProps): r
 		</>,
 		<DiskSpace key="disk" disk={state.disk} />,
 	];
+}
+
+function Role({ member }: { readonly member: MemberRow }) {
+	const { state, learner, isStale, ageMs } = member;
+	if (isUnstarted(member)) {
+		return <span class={learner ? 'warn' : 'bad'}>{learner && 'learner, '}not started</span>;
+	}
+	if (isStale) {
+		return (
+			<span class="bad">
+				{learner && 'learner, '}no response for {showAge(ageMs)}
+			</span>
+		);
+	}
+	return <>{learner ? 'learner' : (state?.role.replace('_', '-') ?? '')}</>;
+}
+
+/** Alarms are cluster-wide, but a member that is cut off has an old list. The fresh report with the most applied entries counts. */
+function Alarms({ state: { members } }: { readonly state: ClusterState }) {
+	const [newest] = members.flatMap(({ state, isStale }) => (isStale ? [] : (state ?? []))).sort((a, b) => b.applied - a.applied);
+	return (
+		<>
+			<h2>Alarms</h2>
+			{newest === undefined && <p class="faint">No member has reported yet.</p>}
+			{newest?.alarms.length === 0 && <p class="good">✓ No active alarms.</p>}
+			{newest?.alarms.map(({ kind, member }) => (
+				<p class="bad" key={kind + member}>
+					✕ {kind} on {titleIn(members, member)}
+				</p>
+			))}
+		</>
+	);
 }
 
 function DiskSpace({ disk }: { readonly disk: DiskReport | undefined }) {
@@ -155,6 +176,7 @@ function ClientUrls({ state }: { readonly state: ClusterState }) {
 			{state.members.map((member) => (
 				<p key={member.id} class="addresses">
 					<strong>{titleOf(member)}</strong>
+					{member.clientUrls.length === 0 && <span class="faint">none published yet</span>}
 					{member.clientUrls.map((url) => (
 						<span key={url}>{url}</span>
 					))}
@@ -206,8 +228,8 @@ function Certificates({ state, live }: { readonly state: ClusterState; readonly 
 		<>
 			<h2>Certificates</h2>
 			{rows.map(({ member, endpoint, until, failures }) => (
-				<p key={member + endpoint} class={failures > 0 ? 'warn' : undefined}>
-					{member}, {endpoint} port: expires {showTime(until)} (in {showAge(until - Date.now())})
+				<p key={member + endpoint} class={until <= state.at ? 'bad' : failures > 0 ? 'warn' : undefined}>
+					{member}, {endpoint} port: {describeExpiry({ until, now: state.at })}
 					{failures > 0 ? `; ${failures} renewal attempts have failed` : ''}
 				</p>
 			))}
@@ -215,25 +237,49 @@ function Certificates({ state, live }: { readonly state: ClusterState; readonly 
 	);
 }
 
-/** Shows the age of the last successful backup and the latest backup error. Renders nothing if scheduled backups are off. */
-function Backups({ state }: { readonly state: ClusterState }) {
-	const backups = leaderOf(state)?.state?.backups;
+function describeExpiry({ until, now }: { readonly until: number; readonly now: number }): string {
+	return until > now ? `expires ${showTime(until)} (in ${showAge(until - now)})` : `expired ${showTime(until)} (${showAge(now - until)} ago)`;
+}
+
+/** Shows the age of the last successful backup and the latest backup error. */
+function Backups({ state, isHidden }: { readonly state: ClusterState; readonly isHidden: boolean }) {
+	const leader = leaderOf(state);
+	const backups = leader?.state?.backups;
 	if (backups === undefined) {
-		return null;
+		return (
+			<>
+				<h2>Backups</h2>
+				<p class="faint">{isHidden ? 'Hidden without the root role.' : explainNoBackups(leader)}</p>
+			</>
+		);
 	}
-	const { newest, ageFrom, isOverdue, intervalMs, place: target, making, problem } = backups;
+	const { newest, ageMs, isOverdue, intervalMs, place: target, making, problem } = backups;
 	const last =
-		newest === null
-			? 'No backup found yet'
-			: `Last backup: ${showAge(Date.now() - ageFrom)} ago, at revision ${newest.revision}, ${showBytes(newest.bytes)}`;
+		newest === null ? 'No backup found yet' : `Last backup: ${showAge(ageMs)} ago, at revision ${newest.revision}, ${showBytes(newest.bytes)}`;
 	return (
 		<>
 			<h2>Backups</h2>
-			<p class={isOverdue ? 'bad' : problem === null ? 'good' : 'warn'} data-backups={isOverdue ? 'overdue' : problem === null ? 'good' : 'failing'}>
+			<p
+				class={isOverdue ? 'bad' : problem === null && newest !== null ? 'good' : 'warn'}
+				data-backups={isOverdue ? 'overdue' : problem === null ? 'good' : 'failing'}
+			>
 				{last}. Backups are scheduled every {showAge(intervalMs)}, to {target}.
 				{making === '' ? '' : ` ${titleIn(state.members, making)} is taking a backup now.`}
 			</p>
-			{problem === null ? null : <p class="warn">{problem.reason}</p>}
+			{problem === null ? null : (
+				<p class="warn">
+					Problem on {titleIn(state.members, problem.member)}: {problem.reason}.
+				</p>
+			)}
 		</>
 	);
+}
+
+function explainNoBackups(leader: MemberRow | null): string {
+	if (leader === null) {
+		return 'Unknown while the cluster has no leader.';
+	}
+	return isBeforeCutover(leader)
+		? 'No backups are taken before the cutover of the migration.'
+		: 'The leader schedules no backups. --backup-target enables them.';
 }

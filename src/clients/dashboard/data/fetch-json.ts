@@ -1,4 +1,5 @@
 /** Sends HTTP requests to the member that serves the page. Error responses, which are often not JSON, are converted to a message. */
+import { request } from './request.ts';
 
 const HTTP_FORBIDDEN = 403;
 const PERMISSION_DENIED = 'permission denied';
@@ -7,7 +8,7 @@ const PERMISSION_HINT = 'Permission denied for the current user. Enter a prefix 
 /** Returns the parsed response, or an error message as a string. */
 export async function fetchJson<T extends object>(path: string, init?: RequestInit): Promise<T | string> {
 	try {
-		const response = await fetch(path, init);
+		const response = await request(path, init);
 		return parseResponse<T>(response.status, await response.text());
 	} catch (error) {
 		return `no response from the member: ${String(error)}`;
@@ -29,6 +30,11 @@ export function parseResponse<T extends object>(status: number, text: string): T
 	if (status === HTTP_FORBIDDEN && text.includes(PERMISSION_DENIED)) {
 		return PERMISSION_HINT;
 	}
+	return errorTextOf(status, text);
+}
+
+export function errorTextOf(status: number, text: string): string {
+	const body = parse<ErrorBody>(text);
 	// An HTML body comes from a proxy, not from the member, so it is not shown.
 	const message = body === null ? text.trim().replace(/^<.*/s, '') : [body.error ?? body.message, body.cause].filter(Boolean).join(': ');
 	return message === '' ? `request failed with HTTP status ${status}` : message;

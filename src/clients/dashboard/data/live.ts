@@ -3,19 +3,22 @@
  * shares this stream, because browsers limit the connections per host. The stream is closed while the page is hidden.
  */
 import { useEffect, useState } from 'preact/hooks';
+import type { DashboardLogin } from '../../../protocol/interfaces/dashboard-login.ts';
 import type { ClusterEvent, ClusterWriteHistory, PastState } from '../../../protocol/interfaces/dashboard-state.ts';
 import type { TailBatch } from '../../../protocol/interfaces/key-tail.ts';
 import { emptyHistory, historyFrom, type RttHistory, withRttSample } from '../../../status/rtt-history.ts';
 import { EMPTY_STREAM_STATE, rttSampleOf, type StreamState, withEvent } from '../../../status/stream-state.ts';
 import { NO_TAIL, type TailState, withBatch } from '../keys/tail-state.ts';
 import { fetchJson } from './fetch-json.ts';
-import { listenWhileVisible } from './stream.ts';
+import { listenWhileVisible, type StreamProblem } from './stream.ts';
 
 export interface Live extends StreamState {
-	/** Seconds since the last event, or 0 if an event arrived within the last SILENT_SECONDS. */
+	/** Seconds since the last event, or 0 if an event arrived or the stream was reopened within the last SILENT_SECONDS. */
 	readonly silentSeconds: number;
 	/** Set when the stream disconnects, and cleared by the next event. */
-	readonly isDisconnected: boolean;
+	readonly problem: StreamProblem | null;
+	/** The login that the member has accepted last. Null until then. */
+	readonly login: DashboardLogin | null;
 	/** Null until the history has been fetched. */
 	readonly rttHistory: RttHistory | null;
 	/** Null until the history has been fetched. */
@@ -35,7 +38,8 @@ export function useLive(): Live {
 	const [rttHistory, setRttHistory] = useState<RttHistory | null>(null);
 	const [writeHistory, setWriteHistory] = useState<ClusterWriteHistory | null>(null);
 	const [silentSeconds, setSilentSeconds] = useState(0);
-	const [isDisconnected, setDisconnected] = useState(false);
+	const [problem, setProblem] = useState<StreamProblem | null>(null);
+	const [login, setLogin] = useState<DashboardLogin | null>(null);
 	const [followed, follow] = useState<string | null>(null);
 	const [tail, setTail] = useState<TailState>(NO_TAIL);
 	useEffect(() => {
@@ -45,18 +49,19 @@ export function useLive(): Live {
 		let fetchedAt = 0;
 		let newestTail = NO_TAIL;
 		let receivedAt = performance.now();
+		let resumedAt = receivedAt;
 		setTail(NO_TAIL);
 		const show = (): void => {
 			if (!document.hidden) {
 				setStreamState(newest);
 				setRttHistory(newestHistory);
-				const seconds = (performance.now() - receivedAt) / 1_000;
-				setSilentSeconds(seconds > SILENT_SECONDS ? Math.round(seconds) : 0);
+				const isSilent = performance.now() - Math.max(receivedAt, resumedAt) > 1_000 * SILENT_SECONDS;
+				setSilentSeconds(isSilent ? Math.round((performance.now() - receivedAt) / 1_000) : 0);
 			}
 		};
 		const onState = (data: string): void => {
 			receivedAt = performance.now();
-			setDisconnected(false);
+			setProblem(null);
 			const event = JSON.parse(data) as ClusterEvent;
 			newest = withEvent(newest, event, receivedAt);
 			// If the event holds the full state, the stream has just started or has skipped events, so the RTT history has a gap.
@@ -66,7 +71,7 @@ export function useLive(): Live {
 				void fetchJson<PastState>('past').then((response) => {
 					if (event.isWhole) {
 						isFetchingHistory = false;
-						newestHistory = typeof response === 'string' ? (newestHistory ?? emptyHistory(Date.now())) : historyFrom(response);
+						newestHistory = typeof response === 'string' ? (newestHistory ?? emptyHistory(event.at)) : historyFrom(response);
 					}
 					setWriteHistory((before) => (typeof response === 'string' ? before : response.writes));
 					show();
@@ -84,10 +89,10 @@ export function useLive(): Live {
 		const unsubscribe = listenWhileVisible({
 			address: () => (followed === null ? 'events' : `events?${new URLSearchParams({ tail: followed, after: String(newestTail.revision) })}`),
 			resumed: () => {
-				receivedAt = performance.now();
+				resumedAt = performance.now();
 			},
-			lost: () => setDisconnected(true),
-			handlers: { message: onState, tail: onTail },
+			lost: setProblem,
+			handlers: { message: onState, tail: onTail, login: (data) => setLogin(JSON.parse(data) as DashboardLogin) },
 		});
 		const clock = setInterval(show, CLOCK_MILLISECONDS);
 		return () => {
@@ -95,5 +100,5 @@ export function useLive(): Live {
 			clearInterval(clock);
 		};
 	}, [followed]);
-	return { ...streamState, rttHistory, writeHistory, tail, follow, silentSeconds, isDisconnected };
+	return { ...streamState, rttHistory, writeHistory, tail, follow, silentSeconds, problem, login };
 }

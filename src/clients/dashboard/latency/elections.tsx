@@ -1,12 +1,15 @@
 /** The table of leader elections that the members have observed since they started. */
 
-import { showAge } from '../../../base/text/quantities.ts';
-import type { ElectionState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleIn } from '../../../status/member-title.ts';
+import { showAge, showRoughly } from '../../../base/text/quantities.ts';
+import type { ClusterState, ElectionState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
+import type { Clocks } from '../data/clocks.ts';
 import { showTime } from '../parts/local-time.ts';
+import { MemberName } from '../parts/member-name.tsx';
 import { Table } from '../parts/table.tsx';
+import { electionsOf } from './election-reports.ts';
 
 const SHOWN_MAX = 20;
+const NAME_CHARACTERS_MAX = 24;
 const COLUMNS = [
 	{ title: 'time' },
 	{ title: 'term', isNumber: true },
@@ -15,26 +18,13 @@ const COLUMNS = [
 	{ title: 'cause' },
 ];
 
-/** Returns one election per term, oldest first. If several members report a term, the report with the most specific cause is used. */
-export function electionsOf(members: readonly MemberRow[]): readonly ElectionState[] {
-	const byTerm = new Map<number, ElectionState>();
-	const rank = ({ cause, transfer }: ElectionState): number => (transfer === undefined ? ['silence', 'other', 'boot'].indexOf(cause) : -1);
-	for (const election of members.flatMap(({ state }) => state?.elections ?? [])) {
-		const known = byTerm.get(election.term);
-		if (known === undefined || rank(election) < rank(known)) {
-			byTerm.set(election.term, election);
-		}
-	}
-	return [...byTerm.values()].sort((a, b) => a.term - b.term);
-}
-
-export function Elections({ members }: { readonly members: readonly MemberRow[] }) {
-	const nameOf = (id: string): string => (id === '' ? 'removed member' : titleIn(members, id));
+export function Elections({ state: { members, at: now }, clocks }: { readonly state: ClusterState; readonly clocks: Clocks }) {
+	const nameOf = (id: string) => (id === '' ? 'removed member' : <MemberName members={members} id={id} charactersMax={NAME_CHARACTERS_MAX} />);
 	return (
 		<>
 			<Table
 				columns={COLUMNS}
-				rows={[...electionsOf(members)]
+				rows={[...electionsOf(members, clocks)]
 					.reverse()
 					.slice(0, SHOWN_MAX)
 					.map((election) => ({
@@ -42,18 +32,25 @@ export function Elections({ members }: { readonly members: readonly MemberRow[] 
 						data: { term: election.term },
 						cells: [
 							<>
-								{showTime(election.at)} <span class="faint">({showAge(Date.now() - election.at)} ago)</span>
+								{showTime(election.at)} <span class="faint whole">({showAge(now - election.at)} ago)</span>
 							</>,
 							election.term,
 							nameOf(election.leader),
-							election.leaderlessMs === null ? '–' : `${election.leaderlessMs} ms`,
+							election.leaderlessMs === null ? '–' : showDuration(election.leaderlessMs),
 							reasonOf(members, election),
 						],
 					}))}
 			/>
-			<p class="faint">Elections observed by the members since they started. Times are accurate to one heartbeat interval.</p>
+			<p class="faint">
+				Elections observed by the members since they started. Times are accurate to one heartbeat interval. A leader that loses its quorum stays the
+				leader for up to two election timeouts.
+			</p>
 		</>
 	);
+}
+
+function showDuration(milliseconds: number): string {
+	return milliseconds < 1_000 ? `${Math.round(milliseconds)} ms` : milliseconds < 10_000 ? showRoughly(milliseconds) : showAge(milliseconds);
 }
 
 /** Returns the text for the cause column. Only the winner knows whether its election timeout expired, so `other` needs its report to confirm it. */

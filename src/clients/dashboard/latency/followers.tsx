@@ -4,8 +4,9 @@ import { showMs } from '../../../base/text/quantities.ts';
 import type { LinkState, MemberRow, MemberState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { type AckLatency, ackLatencies } from '../../../status/acknowledgements.ts';
 import { currentRtt, entriesBehind } from '../../../status/follower-stats.ts';
-import { titleOf } from '../../../status/member-title.ts';
+import { isUnstarted, titleOf } from '../../../status/member-title.ts';
 import type { Live } from '../data/live.ts';
+import { MemberName } from '../parts/member-name.tsx';
 import { Table } from '../parts/table.tsx';
 
 interface FollowersProps {
@@ -15,6 +16,7 @@ interface FollowersProps {
 	readonly live: Live;
 }
 
+const NAME_CHARACTERS_MAX = 12;
 const COLUMNS = [
 	{ title: 'follower' },
 	{ title: 'state' },
@@ -35,7 +37,7 @@ export function Followers({ members, leader, leaderState, live }: FollowersProps
 	const followers = members.filter(({ id }) => id !== leader.id);
 	return (
 		<>
-			<Table columns={COLUMNS} rows={followers.map((member) => rowOf(member, leaderState, acknowledged.get(member.id)))} />
+			<Table columns={COLUMNS} rows={followers.map((member) => rowOf(member, members, leaderState, acknowledged.get(member.id)))} />
 			<p class="faint">
 				Times are in ms. RTT is the network round trip of a probe on the heartbeat connection, with no disk write. The kernel RTT does not wait for a
 				busy follower, but includes delayed ACKs. RTT + fsync is the time until the follower confirms that a write is on its disk, estimated from
@@ -46,7 +48,7 @@ export function Followers({ members, leader, leaderState, live }: FollowersProps
 	);
 }
 
-function rowOf(member: MemberRow, leaderState: MemberState, acknowledged: AckLatency | undefined) {
+function rowOf(member: MemberRow, members: readonly MemberRow[], leaderState: MemberState, acknowledged: AckLatency | undefined) {
 	const link = leaderState.links.find(({ id }) => id === member.id);
 	const rtt = currentRtt(link);
 	const longest = link === undefined ? 0 : Math.max(link.maximum, link.isLate ? (link.unanswered ?? leaderState.electionMs) : 0);
@@ -57,8 +59,11 @@ function rowOf(member: MemberRow, leaderState: MemberState, acknowledged: AckLat
 		class: isLate ? 'bad' : '',
 		data: { follower: titleOf(member), state: isLate ? 'late' : 'ok' },
 		cells: [
-			`${titleOf(member)}${member.learner ? ' (learner)' : ''}`,
-			describe(link),
+			<>
+				<MemberName members={members} id={member.id} charactersMax={NAME_CHARACTERS_MAX} />
+				{member.learner && ' (learner)'}
+			</>,
+			isUnstarted(member) ? 'not started' : describe(link),
 			rtt === null ? '–' : showMs(rtt),
 			showSpread(link),
 			isKnown ? showMs(link.jitter) : '–',
@@ -68,7 +73,7 @@ function rowOf(member: MemberRow, leaderState: MemberState, acknowledged: AckLat
 			acknowledged === undefined || isLate ? '–' : `${showMs(acknowledged.p50)} / ${showMs(acknowledged.p99)}`,
 			entriesBehind(member, leaderState) ?? '–',
 			link?.losses ?? '–',
-			`${Math.round(Math.min(100, (100 * longest) / leaderState.electionMs))} %`,
+			link?.isUp !== true ? '–' : `${Math.round(Math.min(100, (100 * longest) / leaderState.electionMs))} %`,
 		],
 	};
 }

@@ -1,5 +1,5 @@
 /** The cluster's health in one sentence: the most important alert and its remedy, or a summary if there is no alert. */
-import type { Alert, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
+import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { titleOf } from '../../../status/member-title.ts';
 import { leaderOf } from '../../../status/stream-state.ts';
 import { addressOf } from '../data/route.ts';
@@ -10,52 +10,68 @@ interface HeadlineProps {
 	readonly alerts: readonly Alert[];
 	/** Omits the alert's cause. Set in every view except Leader latency. */
 	readonly isShort?: boolean;
-	/** True while the member that serves the page is not responding, which means that `state` is stale. */
-	readonly isOutdated: boolean;
 }
 
-export function Headline({ state, alerts, isShort = false, isOutdated }: HeadlineProps) {
-	const [first] = isOutdated ? [outdated(state)] : alerts;
-	if (first === undefined) {
+export function Headline({ state, alerts, isShort = false }: HeadlineProps) {
+	const [first] = alerts;
+	const leader = leaderOf(state);
+	if (first !== undefined) {
+		// Followers keep naming a dead leader until their election timeouts expire.
+		const isNamed = leader !== null && state.members.length > 1 && !(leader.isStale && first.severity === 'critical');
+		return <AlertBanner alert={first} leader={isNamed ? titleOf(leader) : null} more={alerts.length - 1} isShort={isShort} />;
+	}
+	if (leader === null) {
 		return (
-			<section class="headline good" aria-label="Cluster health" data-headline="good">
-				<StatusIcon kind="good" />
-				<p>
-					<strong>Healthy:</strong> {describe(state)}
-				</p>
+			<section class="headline" aria-label="Cluster health" data-headline="pending">
+				<p>Waiting for the leader's report…</p>
 			</section>
 		);
 	}
-	const kind = first.severity === 'critical' ? 'bad' : 'warn';
 	return (
-		<section class={`headline ${kind} ${isShort ? 'short' : ''}`} aria-label="Cluster health" data-headline={first.name}>
+		<section class="headline good" aria-label="Cluster health" data-headline="good">
+			<StatusIcon kind="good" />
+			<p>
+				<strong>Healthy:</strong> {describe(state, leader)}
+			</p>
+		</section>
+	);
+}
+
+interface AlertBannerProps {
+	readonly alert: Alert;
+	/** The leader's name. */
+	readonly leader?: string | null;
+	/** The number of further alerts. */
+	readonly more?: number;
+	readonly isShort?: boolean;
+}
+
+export function AlertBanner({ alert: { name, severity, what, cause, remedy }, leader = null, more = 0, isShort = false }: AlertBannerProps) {
+	const kind = severity === 'critical' ? 'bad' : 'warn';
+	return (
+		<section class={`headline ${kind} ${isShort ? 'short' : ''}`} aria-label="Cluster health" data-headline={name}>
 			<StatusIcon kind={kind} />
 			<div>
 				<p>
-					<strong>{first.what}</strong>
-					{isShort && `: ${first.remedy}.`}
+					<strong>{what}</strong>
+					{isShort && `: ${remedy}`}
+					{(isShort || leader !== null) && '.'}
+					{leader !== null && ` The leader is ${leader}.`}
 				</p>
-				{!isShort && <p>{first.cause}</p>}
+				{!isShort && <p>{cause}</p>}
 				{!isShort && (
 					<p class="faint">
-						Fix: {first.remedy}. {!isOutdated && alerts.length > 1 && <a href={addressOf('alerts')}>{alerts.length - 1} more</a>}
+						Fix: {remedy}.{' '}
+						{more > 0 && (
+							<a class="whole" href={addressOf('alerts')}>
+								{more} more
+							</a>
+						)}
 					</p>
 				)}
 			</div>
 		</section>
 	);
-}
-
-function outdated({ members }: ClusterState): Alert {
-	const self = members.find(({ isSelf }) => isSelf);
-	return {
-		name: 'pageOutdated',
-		severity: 'critical',
-		member: self?.id ?? '',
-		what: `${self === undefined ? 'The member' : titleOf(self)}, which serves this page, is not responding`,
-		remedy: 'check that it is running, or open the dashboard of another member',
-		cause: 'The data below is from before the connection was lost.',
-	};
 }
 
 export function StatusIcon({ kind }: { readonly kind: 'good' | 'warn' | 'bad' }) {
@@ -66,10 +82,8 @@ export function StatusIcon({ kind }: { readonly kind: 'good' | 'warn' | 'bad' })
 	);
 }
 
-function describe(state: ClusterState): string {
-	const leader = leaderOf(state);
-	const { length } = state.members;
-	const leaderText = leader === null ? '' : `${titleOf(leader)} is the leader`;
+function describe({ members: { length } }: ClusterState, leader: MemberRow): string {
+	const leaderText = `${titleOf(leader)} is the leader`;
 	if (length === 1) {
 		return `${leaderText} and the only member. If its disk fails, the data is lost.`;
 	}

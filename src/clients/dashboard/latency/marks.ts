@@ -1,25 +1,34 @@
 /** Finds the elections and restarts that the history charts mark, and dates them on the clock of the member that serves the page. */
 import type { ClusterWriteHistory, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleIn, titleOf } from '../../../status/member-title.ts';
+import { onPageClock } from '../data/clocks.ts';
 import type { Mark } from '../parts/mark-labels.ts';
+import { shortNamesOf } from '../parts/short-names.ts';
+import { electionsOf } from './election-reports.ts';
+
+/** The length of a name in a chart. The legend has the full names. */
+export const CHART_NAME_CHARACTERS = 10;
+/** A member computes its start time twice, for its report and for its peers. Times that are this close belong to one process. */
+const SAME_START_MILLISECONDS = 500;
 
 /** `since` is in Unix milliseconds. The marks are sorted oldest first. */
-export function marksOf(members: readonly MemberRow[], clocks: ClusterWriteHistory['clocks'], since: number): readonly Mark[] {
-	const aheadOf = (member: MemberRow): number | undefined => clocks.find(({ id }) => id === member.id)?.aheadMs;
-	// A member that was cut off learns of an election late, so the earliest report counts. A member with an unknown clock is the last resort.
-	const reports = members
-		.flatMap((member) => (member.state?.elections ?? []).map((election) => ({ ...election, aheadMs: aheadOf(member) })))
+export function marksOf(
+	members: readonly MemberRow[],
+	history: Pick<ClusterWriteHistory, 'clocks' | 'starts'> | null,
+	since: number,
+): readonly Mark[] {
+	const { clocks = [], starts = [] } = history ?? {};
+	const nameOf = shortNamesOf(members, CHART_NAME_CHARACTERS);
+	const won = electionsOf(members, clocks)
 		.filter(({ cause }) => cause !== 'boot')
-		.map(({ term, leader, at, aheadMs }) => ({ term, leader, at: at - (aheadMs ?? 0), isClockKnown: aheadMs !== undefined }))
-		.sort((a, b) => Number(b.isClockKnown) - Number(a.isClockKnown) || a.at - b.at);
-	const won = reports
-		.filter((report) => report === reports.find(({ term }) => term === report.term))
-		.map(({ at, leader }) => ({ at, text: `${titleIn(members, leader)} elected` }));
-	const begun = members.flatMap((member) =>
-		member.state === null ? [] : [{ at: member.state.startedAt - (aheadOf(member) ?? 0), text: `${titleOf(member)} started` }],
-	);
+		.map(({ at, leader }) => ({ at, text: `${leader === '' ? 'removed member' : nameOf(leader)} elected`, isMajor: true }));
+	const begun = members.flatMap(({ id, state }) => {
+		const seen = starts.filter((start) => start.id === id).map(({ at }) => at);
+		const isSeen = state === null || seen.some((at) => Math.abs(at - state.startedAt) < SAME_START_MILLISECONDS);
+		const times = isSeen ? seen : [...seen, state.startedAt];
+		return times.map((at) => ({ at: onPageClock(clocks, id, at), text: `${nameOf(id)} started`, isMajor: false }));
+	});
 	return [...won, ...begun]
 		.filter(({ at }) => at >= since)
 		.sort((a, b) => a.at - b.at)
-		.map(({ at, text }) => ({ at: at / 1_000, text }));
+		.map((mark) => ({ ...mark, at: mark.at / 1_000 }));
 }

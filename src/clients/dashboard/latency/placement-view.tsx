@@ -1,7 +1,7 @@
 /** The leader placement section: the recommended leader, the predicted write latency with each member as leader, and the RTT matrix. */
 
 import { showRoughly } from '../../../base/text/quantities.ts';
-import type { ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
+import type { ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { adviceOf } from '../../../status/advice.ts';
 import {
 	columnNames,
@@ -14,9 +14,11 @@ import {
 	showRtt,
 	statusOf,
 } from '../../../status/placement.ts';
+import { MemberName } from '../parts/member-name.tsx';
 
 /** The characters that fit into the header of the matrix on a phone. */
 const HEADER_CHARACTERS_MAX = 28;
+const ROW_CHARACTERS_MAX = 9;
 /** Cells are shaded on a fixed logarithmic scale, so that the small differences within one site stay pale. */
 const DARKEST_MILLISECONDS = 200;
 const DARKEST_PERCENT = 50;
@@ -32,7 +34,7 @@ export function PlacementView({ state }: { readonly state: ClusterState }) {
 					<Recommendation placement={placement} />
 					<div class="first">
 						<Predictions placement={placement} />
-						<Matrix placement={placement} />
+						<Matrix placement={placement} rows={state.members} />
 					</div>
 				</>
 			)}
@@ -95,7 +97,7 @@ function Predictions({ placement }: PlacementProps) {
 	);
 }
 
-function Matrix({ placement }: PlacementProps) {
+function Matrix({ placement, rows }: PlacementProps & { readonly rows: readonly MemberRow[] }) {
 	const { members, leader } = placement;
 	const names = columnNames(placement, HEADER_CHARACTERS_MAX);
 	return (
@@ -116,7 +118,8 @@ function Matrix({ placement }: PlacementProps) {
 					{members.map(({ id, name, rttMilliseconds }, i) => (
 						<tr key={id} data-rtts={name}>
 							<th scope="row" class={id === leader ? 'current' : ''}>
-								{names === null ? `${i + 1}. ${name}` : name}
+								{names === null && `${i + 1}. `}
+								<MemberName members={rows} id={id} charactersMax={ROW_CHARACTERS_MAX} />
 							</th>
 							{members.map((to) => (
 								<td key={to.id} title={`${name} to ${to.name}`} style={{ background: shadeOf(rttMilliseconds[to.id]) }}>

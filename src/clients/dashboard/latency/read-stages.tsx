@@ -19,7 +19,7 @@ export function ReadStages({ members, live }: { readonly members: readonly Membe
 		const scrapes = recentOf(live.scrapes.get(member.id));
 		const means = STAGES.map(({ kind }) => meanOf(scrapes, 'quorate_read_stage_seconds', { stage: kind }));
 		const stages: readonly Stage[] = STAGES.map((stage, i) => ({ ...stage, milliseconds: means[i] ?? 0 }));
-		return means[0] === null ? [] : [{ title: titleOf(member), stages }];
+		return member.isStale || means[0] === null ? [] : [{ title: titleOf(member), stages }];
 	});
 	const longest = Math.max(...rows.map(({ stages }) => sumOf(stages)));
 	return (

@@ -1,32 +1,30 @@
 /** The chart of RTTs between the leader and each member over the last hour or day, with markers for elections and restarts. */
 import type { ClusterState, RttSpan } from '../../../protocol/interfaces/dashboard-state.ts';
 import { titleOf } from '../../../status/member-title.ts';
-import { SPANS, type SpanName, stepsOf } from '../../../status/rtt-history.ts';
+import { stepsOf } from '../../../status/rtt-history.ts';
 import type { Live } from '../data/live.ts';
-import { addressOf } from '../data/route.ts';
+import type { RouteParams } from '../data/route.ts';
 import { Chart } from '../parts/chart.tsx';
-import { Choice } from '../parts/choice.tsx';
-import { marksOf } from './marks.ts';
+import { shortNamesOf } from '../parts/short-names.ts';
+import { CHART_NAME_CHARACTERS, marksOf } from './marks.ts';
+import { SpanChoice, spanOf } from './span-choice.tsx';
 
 interface RttHistoryProps {
 	readonly state: ClusterState;
 	readonly live: Live;
-	readonly span: SpanName;
+	readonly params: RouteParams;
 	readonly electionMs: number;
 }
 
 const MILLISECONDS_PER_SECOND = 1_000;
 
-export function RttHistoryView({ state, live, span, electionMs }: RttHistoryProps) {
+export function RttHistoryView({ state, live, params, electionMs }: RttHistoryProps) {
+	const span = spanOf(params, 'span');
 	return (
 		<section aria-label="Network RTT from the leader">
 			<h3 class="row">
 				Network RTT from the leader (median, no disk write), last
-				{SPANS.map((each) => (
-					<Choice key={each} href={addressOf('latency', { span: each })} isCurrent={each === span}>
-						{each}
-					</Choice>
-				))}
+				<SpanChoice params={params} name="span" />
 			</h3>
 			{live.rttHistory === null ? <div class="chart" /> : <Plot state={state} live={live} series={live.rttHistory[span]} electionMs={electionMs} />}
 		</section>
@@ -39,10 +37,11 @@ interface PlotProps extends Pick<RttHistoryProps, 'state' | 'live' | 'electionMs
 
 function Plot({ state, live, series, electionMs }: PlotProps) {
 	const at = Array.from({ length: stepsOf(series) }, (_, i) => (series.from + i * series.stepMs) / MILLISECONDS_PER_SECOND);
+	const shortNameOf = shortNamesOf(state.members, CHART_NAME_CHARACTERS);
 	const lines = state.members.map((member) => {
 		const known = series.members.find(({ id }) => id === member.id);
-		return { label: titleOf(member), values: known?.medians ?? [], highs: known?.maxima ?? [] };
+		return { label: titleOf(member), shortLabel: shortNameOf(member.id), values: known?.medians ?? [], highs: known?.maxima ?? [] };
 	});
-	const marks = marksOf(state.members, live.writeHistory?.clocks ?? [], series.from);
+	const marks = marksOf(state.members, live.writeHistory, series.from);
 	return <Chart subject="Network RTT" at={at} lines={lines} limit={{ title: 'election timeout', value: electionMs }} marks={marks} />;
 }

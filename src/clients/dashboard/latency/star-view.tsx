@@ -5,8 +5,9 @@
 
 import { showRate, showRoughly } from '../../../base/text/quantities.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../../status/member-title.ts';
+import { isUnstarted, titleOf } from '../../../status/member-title.ts';
 import { leaderOf } from '../../../status/stream-state.ts';
+import { shortNamesOf } from '../parts/short-names.ts';
 import { useWidth } from '../parts/width.ts';
 import type { FollowerLatency, Replication } from './replication.ts';
 import { type Point, type Star, starOf } from './star.ts';
@@ -44,7 +45,7 @@ const MARKS: Readonly<Record<string, string>> = {
 	memberBusy: 'busy',
 	clientFlood: 'client flood',
 };
-const NAME_CHARACTERS_MAX = 18;
+const NAME_CHARACTERS_MIN = 8;
 const LINE = 15;
 /** While there is no leader, members are positioned as if they had this RTT. */
 const NO_LEADER_MS = 10;
@@ -70,15 +71,28 @@ function Diagram({ state, replication, alerts, width }: StarProps & { readonly w
 	// Keep the member order, so that followers do not swap positions as latencies change.
 	const followers = state.members.flatMap(({ id }) => replication.followers.find(({ member }) => member.id === id) ?? []);
 	const star = starOf({ width, followers: followers.length, electionMs });
+	const nameOf = shortNamesOf(state.members, nameCharactersMax(star, followers.length));
 	const followerDots = followers.map((follower, i) => {
 		const { member, rttMilliseconds, isInQuorum } = follower;
 		const isDown = leader === null ? member.isStale : rttMilliseconds === null;
 		const spot = star.pointOf(i, isDown ? star.outside : star.radiusOf(rttMilliseconds ?? NO_LEADER_MS));
 		const loss = isDown || leader === null ? 0 : Math.max(lossOf(leader, member), lossOf(member, leader));
-		const dot = dotOf(member, { spot, status: statusOf(follower, replication), loss, isDown, isLeader: false, alerts, width });
+		const dot = dotOf(member, {
+			name: nameOf(member.id),
+			spot,
+			status: statusOf(follower, replication),
+			loss,
+			isDown,
+			isLeader: false,
+			alerts,
+			width,
+		});
 		return { ...dot, spoke: isDown ? 'broken' : `${isInQuorum ? 'awaited' : ''} ${loss > 0 ? 'lossy' : ''}` };
 	});
-	const leaderDots = leader === null ? [] : [dotOf(leader, { spot: star, status: 'leader', loss: 0, isDown: false, isLeader: true, alerts, width })];
+	const leaderDots =
+		leader === null
+			? []
+			: [dotOf(leader, { name: nameOf(leader.id), spot: star, status: 'leader', loss: 0, isDown: false, isLeader: true, alerts, width })];
 	const dots = [...followerDots, ...leaderDots];
 	const spotOf = (id: string): Point => dots.find(({ member }) => member.id === id)?.spot ?? star;
 	const flood = alerts.find(({ name }) => name === 'clientFlood');
@@ -94,6 +108,13 @@ function Diagram({ state, replication, alerts, width }: StarProps & { readonly w
 			))}
 		</svg>
 	);
+}
+
+/** Even at the lowest RTT, two opposite followers' labels must fit side by side. With more followers, one is level with the leader's label. */
+function nameCharactersMax(star: Star, followers: number): number {
+	const nearestX = Math.abs(star.pointOf(0, star.radiusOf(0)).x - star.x);
+	const width = followers > 2 ? nearestX : 2 * (nearestX - LABEL_GAP);
+	return Math.max(NAME_CHARACTERS_MIN, Math.floor(width / NAME_CHARACTER_WIDTH));
 }
 
 /** The ring has a gap wherever it would cross a member's label. */
@@ -116,6 +137,7 @@ function TimeoutRing({ star, electionMs, labels }: { readonly star: Star; readon
 }
 
 interface DotOptions {
+	readonly name: string;
 	readonly spot: Point;
 	readonly status: string;
 	/** The share of lost packets on the link to the leader, or 0 if that link is not lossy. */
@@ -127,9 +149,7 @@ interface DotOptions {
 	readonly width: number;
 }
 
-function dotOf(member: MemberRow, { spot, status, loss, isDown, isLeader, alerts, width: diagramWidth }: DotOptions): DotProps {
-	const title = titleOf(member);
-	const name = title.length > NAME_CHARACTERS_MAX ? `${title.slice(0, NAME_CHARACTERS_MAX)}…` : title;
+function dotOf(member: MemberRow, { name, spot, status, loss, isDown, isLeader, alerts, width: diagramWidth }: DotOptions): DotProps {
 	const marks = marksOf(member, alerts);
 	const lines = [status, ...(loss > 0 ? [`${Math.round(100 * loss)} % packet loss`] : []), ...marks];
 	const width = Math.max(NAME_CHARACTER_WIDTH * name.length, ...lines.map(({ length }) => CHARACTER_WIDTH * length)) + LABEL_PADDING;
@@ -137,7 +157,7 @@ function dotOf(member: MemberRow, { spot, status, loss, isDown, isLeader, alerts
 	const x = Math.min(Math.max(0, spot.x - width / 2), diagramWidth - width);
 	// The leader's label is above its dot, away from the labels of nearby followers.
 	const y = isLeader ? spot.y - LABEL_GAP - height : spot.y + LABEL_GAP;
-	const kind = isDown ? 'down' : marks.length > 0 ? 'marked' : 'well';
+	const kind = isDown && member.learner && isUnstarted(member) ? 'marked' : isDown ? 'down' : marks.length > 0 ? 'marked' : 'well';
 	return { member, spot, label: { name, lines, box: { x, y, width, height } }, kind, isLeader };
 }
 
@@ -171,6 +191,9 @@ function lossOf(from: MemberRow, to: MemberRow): number {
 }
 
 function statusOf({ member, rttMilliseconds }: FollowerLatency, { hasLeader }: Replication): string {
+	if (isUnstarted(member)) {
+		return 'not started';
+	}
 	if (rttMilliseconds === null) {
 		return hasLeader || member.isStale ? 'no response' : 'no leader';
 	}

@@ -3,7 +3,6 @@
 import { showRoughly } from '../../../base/text/quantities.ts';
 import type { Alert, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { titleOf } from '../../../status/member-title.ts';
-import { SPANS } from '../../../status/rtt-history.ts';
 import { leaderOf } from '../../../status/stream-state.ts';
 import type { Live } from '../data/live.ts';
 import type { RouteParams } from '../data/route.ts';
@@ -44,7 +43,7 @@ export function LatencyView({ state, live, alerts, params }: LatencyProps) {
 					</section>
 				)}
 			</div>
-			<WriteHistoryView state={state} history={live.writeHistory} span={SPANS.find((span) => span === params['writes']) ?? 'hour'} />
+			<WriteHistoryView state={state} history={live.writeHistory} params={params} />
 			<Collapsible title="Writes" hint="Stages on each member">
 				{hasOtherVoters && <QuorumSummary replication={replication} />}
 				{leader !== null && <WriteStages leader={leader} replication={replication} live={live} />}
@@ -54,7 +53,7 @@ export function LatencyView({ state, live, alerts, params }: LatencyProps) {
 			</Collapsible>
 			{!isAlone && <PeerSections state={state} live={live} params={params} />}
 			<Collapsible title="Elections" hint="Times and causes">
-				<Elections members={state.members} />
+				<Elections state={state} clocks={live.writeHistory?.clocks ?? []} />
 			</Collapsible>
 		</>
 	);
@@ -63,14 +62,13 @@ export function LatencyView({ state, live, alerts, params }: LatencyProps) {
 /** The sections that apply only to a cluster of several members. */
 function PeerSections({ state, live, params }: Omit<LatencyProps, 'alerts'>) {
 	const leader = leaderOf(state);
-	const linkedSpan = SPANS.find((span) => span === params['span']);
 	return (
 		<>
 			<Collapsible title="Leader placement" hint={<PlacementHint state={state} />}>
 				<PlacementView state={state} />
 			</Collapsible>
-			<Collapsible title="RTT history" hint="The last hour or day" isInitiallyOpen={linkedSpan !== undefined}>
-				<RttHistoryView state={state} live={live} span={linkedSpan ?? 'hour'} electionMs={leader?.state?.electionMs ?? 1_000} />
+			<Collapsible title="RTT history" hint="The last hour or day" isInitiallyOpen={params['span'] !== undefined}>
+				<RttHistoryView state={state} live={live} params={params} electionMs={leader?.state?.electionMs ?? 1_000} />
 			</Collapsible>
 			<Collapsible title="Followers" hint="RTT percentiles, jitter and lag">
 				{leader?.state == null ? (

@@ -3,33 +3,30 @@
 import { showRoughly } from '../../../base/text/quantities.ts';
 import type { ClusterState, ClusterWriteHistory, WriteSpan } from '../../../protocol/interfaces/dashboard-state.ts';
 import { titleOf } from '../../../status/member-title.ts';
-import { SPANS, type SpanName } from '../../../status/rtt-history.ts';
-import { addressOf } from '../data/route.ts';
+import type { RouteParams } from '../data/route.ts';
 import { Chart } from '../parts/chart.tsx';
-import { Choice } from '../parts/choice.tsx';
 import { showTime } from '../parts/local-time.ts';
-import { marksOf } from './marks.ts';
+import { shortNamesOf } from '../parts/short-names.ts';
+import { CHART_NAME_CHARACTERS, marksOf } from './marks.ts';
+import { SpanChoice, spanOf } from './span-choice.tsx';
 
 interface WriteHistoryProps {
 	readonly state: ClusterState;
 	readonly history: ClusterWriteHistory | null;
-	readonly span: SpanName;
+	readonly params: RouteParams;
 }
 
 const HEIGHT = 145;
 
-export function WriteHistoryView({ state, history, span }: WriteHistoryProps) {
+export function WriteHistoryView({ state, history, params }: WriteHistoryProps) {
+	const span = spanOf(params, 'writes');
 	return (
 		<section class="write-history" aria-label="Write latency history">
 			<div class="row">
 				<h2>
 					Write latency <span class="faint">mean and maximum, last</span>
 				</h2>
-				{SPANS.map((each) => (
-					<Choice key={each} href={addressOf('latency', { writes: each })} isCurrent={each === span}>
-						{each}
-					</Choice>
-				))}
+				<SpanChoice params={params} name="writes" />
 				{history !== null && <Summary series={history[span]} />}
 			</div>
 			{history === null ? <div class="chart" /> : <Plot state={state} history={history} series={history[span]} />}
@@ -40,11 +37,12 @@ export function WriteHistoryView({ state, history, span }: WriteHistoryProps) {
 function Plot({ state, history, series }: { readonly state: ClusterState; readonly history: ClusterWriteHistory; readonly series: WriteSpan }) {
 	const failures = failuresOf(series);
 	const at = failures.map((_, i) => (series.from + (i + 0.5) * series.stepMs) / 1_000);
+	const shortNameOf = shortNamesOf(state.members, CHART_NAME_CHARACTERS);
 	const lines = state.members.map((member) => {
 		const known = series.members.find(({ id }) => id === member.id);
-		return { label: titleOf(member), values: known?.means ?? [], highs: known?.maxima ?? [] };
+		return { label: titleOf(member), shortLabel: shortNameOf(member.id), values: known?.means ?? [], highs: known?.maxima ?? [] };
 	});
-	const marks = marksOf(state.members, history.clocks, series.from);
+	const marks = marksOf(state.members, history, series.from);
 	return <Chart subject="Write latency" at={at} lines={lines} failures={failures} marks={marks} source={series} height={HEIGHT} />;
 }
 

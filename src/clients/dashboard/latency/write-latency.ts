@@ -5,6 +5,7 @@ import type { ClusterState } from '../../../protocol/interfaces/dashboard-state.
 import { titleOf } from '../../../status/member-title.ts';
 import { placementOf } from '../../../status/placement.ts';
 import { leaderOf } from '../../../status/stream-state.ts';
+import { isBeforeCutover } from '../cluster/migration-phase.ts';
 import { longestOf, type Stage } from '../parts/stage.ts';
 import { type Replication, recentOf } from './replication.ts';
 
@@ -12,6 +13,7 @@ export type WriteLatency =
 	| { readonly kind: 'measured'; readonly stages: readonly Stage[] }
 	| { readonly kind: 'idle'; readonly predictedMilliseconds: number | null }
 	| { readonly kind: 'unavailable'; readonly reason: string }
+	| { readonly kind: 'migrating' }
 	| { readonly kind: 'pending' };
 
 export const WRITE_STAGES = [
@@ -36,6 +38,10 @@ export function writeLatencyOf(state: ClusterState, scrapes: ReadonlyMap<string,
 	}
 	if (leader.state?.alarms.some(({ kind }) => kind === 'NOSPACE')) {
 		return { kind: 'unavailable', reason: 'Puts are rejected while the NOSPACE alarm is active. Keys can still be deleted.' };
+	}
+	// The leader's stages would describe the copying of etcd's changes, and not a client's write.
+	if (isBeforeCutover(leader)) {
+		return { kind: 'migrating' };
 	}
 	const recent = recentOf(scrapes.get(leader.id));
 	if (recent.length < SCRAPES_MIN) {

@@ -2,11 +2,11 @@
 
 import { showRoughly } from '../../../base/text/quantities.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { titleOf } from '../../../status/member-title.ts';
+import { isUnstarted, titleOf } from '../../../status/member-title.ts';
 import type { Live } from '../data/live.ts';
 import { describeDominant, sumOf } from '../parts/stage.ts';
 import { StageBar } from '../parts/stage-bar.tsx';
-import { partsOf, type Replication, recentOf } from './replication.ts';
+import { type FollowerLatency, partsOf, type Replication, recentOf } from './replication.ts';
 import { WRITE_STAGES, writeStagesOf } from './write-latency.ts';
 
 const LEGEND = [...WRITE_STAGES, { kind: 'network', title: 'network RTT' }] as const;
@@ -25,7 +25,7 @@ export function WriteStages({ leader, replication, live }: WriteStagesProps) {
 			.toSorted((a, b) => (titleOf(a.member) < titleOf(b.member) ? -1 : 1))
 			.map((follower) => ({
 				title: titleOf(follower.member),
-				text: follower.milliseconds === null ? 'no response' : `${follower.member.learner ? 'learner' : 'follower'}, ${partsOf(follower)}`,
+				text: describe(follower),
 				stages: follower.stages,
 			})),
 	];
@@ -58,4 +58,12 @@ export function WriteStages({ leader, replication, live }: WriteStagesProps) {
 			</p>
 		</section>
 	);
+}
+
+function describe(follower: FollowerLatency): string {
+	const { member, milliseconds } = follower;
+	if (milliseconds === null) {
+		return isUnstarted(member) ? 'not started' : 'no response';
+	}
+	return `${member.learner ? 'learner' : 'follower'}, ${partsOf(follower)}`;
 }

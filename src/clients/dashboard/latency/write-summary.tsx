@@ -12,6 +12,7 @@ export function WriteSummary({ latency, replication }: { readonly latency: Write
 			{latency.kind === 'measured' && <Measured stages={latency.stages} replication={replication} />}
 			{latency.kind === 'idle' && <Idle predictedMilliseconds={latency.predictedMilliseconds} />}
 			{latency.kind === 'pending' && <p class="figure faint">Measuring…</p>}
+			{latency.kind === 'migrating' && <p>Until the cutover, etcd executes the writes, so its latency applies.</p>}
 			{latency.kind === 'unavailable' && (
 				<>
 					<p class="figure bad">Unavailable</p>

@@ -3,11 +3,13 @@
 import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import { showRoughly } from '../../../base/text/quantities.ts';
-import { showTime } from './local-time.ts';
+import { isToday, presentTime, showTime } from './local-time.ts';
 import { type Mark, placeLabels } from './mark-labels.ts';
 
 export interface ChartLine {
 	readonly label: string;
+	/** Drawn at the end of the line. */
+	readonly shortLabel: string;
 	readonly values: readonly (number | null)[];
 	/** The maximum in each point's time interval, drawn as a thin line. */
 	readonly highs: readonly (number | null)[];
@@ -44,6 +46,7 @@ const MINUTE_SECONDS = 60;
 /** The width reserved for the labels at the ends of the lines. */
 const NAME_PIXELS = 72;
 const NAME_HEIGHT = 12;
+const LISTED_MARKS_MAX = 20;
 const FAILURE_COLOR = '#d9534f';
 /** Only for the legend. drawFailures() draws the bars. */
 const FAILURES_SERIES: uPlot.Series = {
@@ -87,8 +90,8 @@ export function Chart(props: ChartProps) {
 		};
 	}, [names]);
 	useEffect(() => {
-		const [first = 0, last = 0] = [at[0], Date.now() / 1_000];
-		const isDue = first !== drawn.current.first || last - drawn.current.last >= Math.max(PAUSE_SECONDS_MIN, (last - first) * PAUSE_SHARE);
+		const [first = 0, last = 0] = [at[0], presentTime() / 1_000];
+		const isDue = first !== drawn.current.first || Math.abs(last - drawn.current.last) >= Math.max(PAUSE_SECONDS_MIN, (last - first) * PAUSE_SHARE);
 		if (source === undefined ? isDue : source !== drawnSource.current) {
 			drawn.current = { first, last };
 			drawnSource.current = source ?? null;
@@ -96,7 +99,10 @@ export function Chart(props: ChartProps) {
 			showNewest(plot.current);
 		}
 	});
-	return <div class="chart" ref={ref} role="img" aria-label={`${subject} of ${lines.map(({ label }) => label).join(', ')} over time`} />;
+	// The canvas has no space for every label, so the tooltip lists the marks.
+	const events = props.marks.slice(-LISTED_MARKS_MAX).map((mark) => `${showTime(1_000 * mark.at)} ${mark.text}`);
+	const description = `${subject} of ${lines.map(({ label }) => label).join(', ')} over time`;
+	return <div class="chart" ref={ref} role="img" aria-label={description} title={events.join('\n')} />;
 }
 
 /** Shows the latest values in the legend, unless the cursor is over the chart. */
@@ -151,7 +157,7 @@ function optionsOf(width: number, names: readonly string[], newest: () => ChartP
 
 /** Returns the time range of the x axis. If there are fewer than two points, as in a new cluster, the range is one minute. */
 function shownSeconds({ at }: ChartProps): [number, number] {
-	const last = at.at(-1) ?? Date.now() / 1_000;
+	const last = at.at(-1) ?? presentTime() / 1_000;
 	const [first = last, second = last] = at;
 	// Half a step on each side keeps the marks of the first and the last step in the chart.
 	const margin = (second - first) / 2;
@@ -176,12 +182,11 @@ function showDecade(milliseconds: number): string {
 /** Formats axis labels in local time, with the date on a second line if it is not today. */
 function timeLabels(splits: readonly number[]): string[] {
 	const isFine = (splits[1] ?? 0) - (splits[0] ?? 0) < MINUTE_SECONDS;
-	const today = new Date().toDateString();
 	const clock: Intl.DateTimeFormatOptions = { hour: 'numeric', minute: '2-digit', ...(isFine ? { second: '2-digit' } : {}) };
 	return splits.map((seconds) => {
 		const date = new Date(1_000 * seconds);
 		const time = date.toLocaleTimeString([], clock);
-		return date.toDateString() === today ? time : `${time}\n${date.toLocaleDateString([], { day: 'numeric', month: 'short' })}`;
+		return isToday(date) ? time : `${time}\n${date.toLocaleDateString([], { day: 'numeric', month: 'short' })}`;
 	});
 }
 
@@ -228,11 +233,12 @@ function drawOverlays(plot: uPlot, { at, lines, limit, failures, marks }: ChartP
 	}
 	ctx.strokeStyle = textColor;
 	ctx.setLineDash([2 * pixels, 2 * pixels]);
-	const labels = marks.map(({ at: time, text }) => ({ x: xOf(time), text, width: ctx.measureText(text).width }));
+	const labels = marks.map(({ at: time, text, isMajor }) => ({ x: xOf(time), text, isMajor, width: ctx.measureText(text).width }));
 	const lefts = placeLabels(labels, { left: bbox.left, width: bbox.width, gap: 4 * pixels });
-	// A marker without a label is shorter, so that it does not cross the label of its neighbor.
+	const crossesLabel = (x: number): boolean => labels.some(({ width }, i) => lefts[i] != null && x >= lefts[i] && x <= lefts[i] + width);
 	for (const [i, { x, text }] of labels.entries()) {
-		line(ctx, [x, bbox.top], [x, lefts[i] == null ? bottom - 18 * pixels : bottom]);
+		// Only a marker with a label reaches down to the labels.
+		line(ctx, [x, bbox.top], [x, lefts[i] == null || crossesLabel(x) ? bottom - 18 * pixels : bottom]);
 		const left = lefts[i] ?? null;
 		if (left !== null) {
 			ctx.fillText(text, left, bottom - 6 * pixels);
@@ -269,7 +275,7 @@ function drawLonePoints(plot: uPlot, at: readonly number[], values: readonly (nu
 function drawNames(plot: uPlot, lines: readonly ChartLine[]): void {
 	const { ctx, bbox } = plot;
 	const pixels = devicePixelRatio;
-	const ends = lines.flatMap(({ label, values }, i) => {
+	const ends = lines.flatMap(({ shortLabel: label, values }, i) => {
 		const last = values.at(-1);
 		return last == null ? [] : [{ label, color: COLORS[i % COLORS.length] ?? '', y: plot.valToPos(Math.max(LOWEST, last), 'y', true) }];
 	});
@@ -281,15 +287,9 @@ function drawNames(plot: uPlot, lines: readonly ChartLine[]): void {
 		const at = Math.max(y, free);
 		free = at + NAME_HEIGHT * pixels;
 		ctx.fillStyle = color;
-		ctx.fillText(shortened(ctx, label, (NAME_PIXELS - 5) * pixels), bbox.left + bbox.width + 5 * pixels, at + 4 * pixels);
+		ctx.fillText(label, bbox.left + bbox.width + 5 * pixels, at + 4 * pixels, (NAME_PIXELS - 5) * pixels);
 	}
 	ctx.restore();
-}
-
-/** Drops the start of a long name, because the names of members usually differ at the end. */
-function shortened(ctx: CanvasRenderingContext2D, name: string, widthMax: number): string {
-	const candidates = [name, ...[...name].map((_, i, all) => `…${all.slice(i + 1).join('')}`)];
-	return candidates.find((text) => ctx.measureText(text).width <= widthMax) ?? '';
 }
 
 function line(ctx: CanvasRenderingContext2D, from: readonly [number, number], to: readonly [number, number]): void {

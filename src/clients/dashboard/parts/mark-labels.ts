@@ -4,12 +4,15 @@ export interface Mark {
 	/** Unix seconds. */
 	readonly at: number;
 	readonly text: string;
+	/** The labels of major marks are placed first. */
+	readonly isMajor: boolean;
 }
 
 export interface MarkLabel {
 	/** The position of the marker's line. */
 	readonly x: number;
 	readonly width: number;
+	readonly isMajor: boolean;
 }
 
 export interface LabelArea {
@@ -19,12 +22,21 @@ export interface LabelArea {
 	readonly gap: number;
 }
 
-/** Returns the left edge of each label, or null if it fits on neither side of its line. The markers must be ordered from left to right. */
+/**
+ * Returns the left edge of each label, or null if it fits on neither side of its line. The markers must be ordered from left to right. Where major
+ * marks compete, the newest keeps its label.
+ */
 export function placeLabels(labels: readonly MarkLabel[], area: LabelArea): readonly (number | null)[] {
-	let free = area.left;
-	return labels.map(({ x, width }) => {
-		const left = [x + area.gap, x - area.gap - width].find((each) => each >= free && each + width <= area.left + area.width) ?? null;
-		free = left === null ? free : left + width + 2 * area.gap;
-		return left;
-	});
+	const lefts = new Map<MarkLabel, number>();
+	const isFree = (left: number, width: number): boolean =>
+		left >= area.left &&
+		left + width <= area.left + area.width &&
+		[...lefts].every(([other, otherLeft]) => left >= otherLeft + other.width + 2 * area.gap || left + width + 2 * area.gap <= otherLeft);
+	for (const label of [...labels.filter(({ isMajor }) => isMajor).reverse(), ...labels.filter(({ isMajor }) => !isMajor)]) {
+		const left = [label.x + area.gap, label.x - area.gap - label.width].find((each) => isFree(each, label.width));
+		if (left !== undefined) {
+			lefts.set(label, left);
+		}
+	}
+	return labels.map((label) => lefts.get(label) ?? null);
 }

@@ -9,18 +9,27 @@ function member(id: string, startedAt: number, at: number, cause = 'other'): Mem
 }
 
 test("dashboard: marks: the times are corrected by each member's clock offset", () => {
-	const marks = marksOf([member('a', 3_610_000, 3_650_000)], [{ id: 'a', aheadMs: 3_600_000 }], 0);
+	const marks = marksOf([member('a', 3_610_000, 3_650_000)], { clocks: [{ id: 'a', aheadMs: 3_600_000 }], starts: [] }, 0);
 	assert.deepEqual(marks, [
-		{ at: 10, text: 'a started' },
-		{ at: 50, text: 'a elected' },
+		{ at: 10, text: 'a started', isMajor: false },
+		{ at: 50, text: 'a elected', isMajor: true },
 	]);
 });
 
 test('dashboard: marks: an election is dated by a member whose clock is known', () => {
-	const marks = marksOf([member('a', 0, 20_000), member('b', 0, 50_000)], [{ id: 'b', aheadMs: 0 }], 1);
-	assert.deepEqual(marks, [{ at: 50, text: 'a elected' }]);
+	const marks = marksOf([member('a', 0, 20_000), member('b', 0, 50_000)], { clocks: [{ id: 'b', aheadMs: 0 }], starts: [] }, 1);
+	assert.deepEqual(marks, [{ at: 50, text: 'a elected', isMajor: true }]);
 });
 
 test('dashboard: marks: the leader that a member finds at startup is no election', () => {
-	assert.deepEqual(marksOf([member('a', 0, 20_000, 'boot')], [], 1), []);
+	assert.deepEqual(marksOf([member('a', 0, 20_000, 'boot')], null, 1), []);
+});
+
+test('dashboard: marks: each start that a peer has seen is marked, and the current one only once', () => {
+	const starts = [10_000, 30_001].map((at) => ({ id: 'a', at }));
+	const marks = marksOf([member('a', 30_000, 0, 'boot')], { clocks: [], starts }, 1);
+	assert.deepEqual(
+		marks.map(({ at }) => at),
+		[10, 30.001],
+	);
 });
