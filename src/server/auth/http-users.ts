@@ -1,10 +1,10 @@
 /** Authenticates an HTTP/1.1 request as a v3 user, by password (HTTP Basic), by token (with or without "Bearer"), or by client certificate. */
 import type { IncomingMessage } from 'node:http';
 import { CODES } from '../../base/error-codes.ts';
-import { SCRIPT_HEADER } from '../../protocol/interfaces/dashboard-login.ts';
 import type { AuthTable } from '../../state/auth/auth-table.ts';
 import { checkRoot, loggedIn } from '../../state/auth/check-user.ts';
 import { ANY_REVISION, type Identity } from '../../state/auth/identity.ts';
+import { SCRIPT_HEADER } from '../../status/dashboard-requests.ts';
 import { parseBasic } from '../http/basic-credentials.ts';
 import { addressOf, clientNameOf, secureSocketOf } from '../http/connection-caller.ts';
 import { pathOf } from '../http/router.ts';

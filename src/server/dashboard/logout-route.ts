@@ -2,7 +2,7 @@
  * GET /dashboard/logout makes a browser forget its password, for which HTTP Basic has no message. The page requests this path with a placeholder
  * user. The browser responds to the challenge with that user, which replaces the stored one, and discards it when it is refused in turn.
  */
-import { LOGGED_OUT_USER } from '../../protocol/interfaces/dashboard-login.ts';
+import { LOGGED_OUT_USER } from '../../status/dashboard-requests.ts';
 import { readBasic } from '../auth/http-users.ts';
 import { BASIC_CHALLENGE } from '../http/basic-credentials.ts';
 import { type HttpRoute, methodRoute, sendText } from '../http/router.ts';

@@ -18,7 +18,7 @@ import { run } from '../../support/processes/run.ts';
 const PHONE = { width: 390, height: 800 };
 const DAY_MS = 86_400_000;
 /** The outage lasts until the page has counted this many seconds, which is several election timeouts. */
-const OUTAGE_SECONDS = 6;
+const OUTAGE_SECONDS = 8;
 
 /** A page script that finds the labels of the diagram that overlap another member's. */
 const OVERPRINTED = `[...document.querySelectorAll('.dot text')].filter((label, _, all) => all.some((other) => {

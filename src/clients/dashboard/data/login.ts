@@ -1,5 +1,5 @@
 /** Begins and ends a password login. The browser prompts for the password and stores it (HTTP Basic), so the page never sees it. */
-import { LOGGED_OUT_USER } from '../../../protocol/interfaces/dashboard-login.ts';
+import { LOGGED_OUT_USER } from '../../../status/dashboard-requests.ts';
 import { urlOf } from './request.ts';
 
 /** Dispatched on the window after the browser's credentials may have changed. Streams then connect again. */

@@ -1,5 +1,5 @@
 /** The one way in which the page sends requests to the member that serves it. */
-import { SCRIPT_HEADER } from '../../../protocol/interfaces/dashboard-login.ts';
+import { SCRIPT_HEADER } from '../../../status/dashboard-requests.ts';
 
 /** Resolves a path against the page's URL, without the `user:password@` that the URL may have and that fetch() rejects. */
 export function urlOf(path: string): URL {
