@@ -122,3 +122,19 @@ test('dashboard: keys: access: root reads and writes v2 keys with the same login
 	await button(page, 'Save').click();
 	await shows(openValue(page), 'edited');
 });
+
+test("dashboard: keys: access: the next user does not see the previous user's draft", async () => {
+	const page = await logIn('root', '?key=/team/foreign/key');
+	await button(page, 'Edit').click();
+	await page.getByLabel('New value').fill('typed secret');
+	// Like the browser's prompt, this request replaces the stored password without loading the page again.
+	await page.evaluate(`new Promise((resolve) => {
+		const call = new XMLHttpRequest();
+		call.open('GET', location.origin + '/dashboard/access', true, 'alice', 'pw');
+		call.onloadend = resolve;
+		call.send();
+	}).then(() => dispatchEvent(new Event('quorate-login')))`);
+	await page.getByText('You may not read this key.').waitFor();
+	await page.locator('[data-login]', { hasText: 'alice' }).waitFor();
+	assert.equal(await page.locator('textarea, .key-unfinished').count(), 0);
+});

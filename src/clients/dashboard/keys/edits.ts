@@ -37,6 +37,18 @@ export interface Edit extends Subject {
 const edits = new Map<string, Edit>();
 const listeners = new Set<() => void>();
 
+/** The user who has made the edits. */
+let owner = '';
+
+/** Discards the edits of any other user, because they contain keys and values that this user may not be allowed to read. */
+export function keepEditsOf(user: string): void {
+	if (user !== owner) {
+		owner = user;
+		edits.clear();
+		removeEventListener('beforeunload', warnOfLoss);
+	}
+}
+
 /** Renders the calling component again after each change. */
 export function useEdits(): readonly Edit[] {
 	const [, setCount] = useState(0);
@@ -80,7 +92,11 @@ export async function submit(subject: Subject, action: Action, { key, modRevisio
 	}
 	change(subject, { last: { action, outcome: 'pending' } });
 	const value = action === 'delete' ? null : fromText(withLineEnd(sent?.text ?? '', sent?.lineEnd ?? '\n'));
+	const user = owner;
 	const result = await write({ keyspace: subject.keyspace, key, value, modRevision });
+	if (user !== owner) {
+		return false;
+	}
 	const { draft } = editOf(subject);
 	if (result.outcome !== 'applied' || action === 'delete') {
 		change(subject, { last: { action, ...result } });

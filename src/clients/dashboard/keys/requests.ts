@@ -2,6 +2,7 @@
 import type { KeyAccess, KeyHistory, KeyListing, LeaseTtl, PrefixTotal } from '../../../protocol/interfaces/key-browser.ts';
 import { isRefusal } from '../../../status/write-refusal.ts';
 import { parseResponse } from '../data/fetch-json.ts';
+import { request } from '../data/request.ts';
 import { percentEncode } from '../data/route.ts';
 import { type Bytes, toArray } from './bytes.ts';
 import type { Failure, History, Listing, Range } from './model.ts';
@@ -34,7 +35,7 @@ interface WriteBody {
 	readonly errorCode?: number;
 }
 
-const ROUTES = { v3: '/dashboard', v2: '/v2/dashboard' } as const;
+const ROUTES = { v3: '.', v2: '../v2/dashboard' } as const;
 const HTTP = { badRequest: 400, unauthorized: 401, forbidden: 403, notFound: 404, serverError: 500 } as const;
 /** Key not found, compare failed, and key already exists. */
 const V2_CONFLICTS: readonly number[] = [100, 101, 105];
@@ -84,10 +85,10 @@ async function read<T extends object>(keyspace: Keyspace, route: string, paramet
 	return { failure: status === HTTP.forbidden ? 'denied' : status === HTTP.unauthorized ? 'final' : 'temporary', message: body };
 }
 
-export async function write(request: Write): Promise<WriteResult> {
-	const { keyspace, key, value, modRevision } = request;
+export async function write(wanted: Write): Promise<WriteResult> {
+	const { keyspace, key, value, modRevision } = wanted;
 	if (keyspace === 'v2') {
-		return writeV2(request);
+		return writeV2(wanted);
 	}
 	const body = JSON.stringify({ key: btoa(key), value: value === null ? null : btoa(value), modRevision });
 	return resultOf(await send(`${ROUTES.v3}/write`, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body }));
@@ -98,7 +99,7 @@ async function writeV2({ key, value, modRevision }: Write): Promise<WriteResult>
 	if (!/^(\/[^/]+)+$/.test(key) || /\/\.\.?(\/|$)/.test(key)) {
 		return { outcome: 'refused', message: 'a v2 key must start with a slash, and no name in it may be empty, "." or ".."' };
 	}
-	const path = `/v2/keys${percentEncode(toArray(key))}?${modRevision === 0 ? 'prevExist=false' : `prevIndex=${modRevision}`}`;
+	const path = `../v2/keys${percentEncode(toArray(key))}?${modRevision === 0 ? 'prevExist=false' : `prevIndex=${modRevision}`}`;
 	if (value === null) {
 		return resultOf(await send(path, { method: 'DELETE' }));
 	}
@@ -134,10 +135,8 @@ function isConflict(text: string): boolean {
 }
 
 async function send(path: string, init: RequestInit): Promise<Reply> {
-	// A relative URL would inherit `user:password@` from the page's URL, which fetch rejects. A proxy may serve the page below a path.
-	const base = location.origin + location.pathname.replace(/(\/mod)?\/dashboard\/[^/]*$/, '');
 	try {
-		const response = await fetch(base + path, { ...init, signal: AbortSignal.timeout(TIMEOUT_MILLISECONDS) });
+		const response = await request(path, { ...init, signal: AbortSignal.timeout(TIMEOUT_MILLISECONDS) });
 		return { status: response.status, text: await response.text() };
 	} catch {
 		return { status: 0, text: 'the member did not respond' };

@@ -4,6 +4,7 @@
  */
 import type { TailBatch } from '../../../protocol/interfaces/key-tail.ts';
 import type { Live } from '../data/live.ts';
+import { LOGIN_CHANGED } from '../data/login.ts';
 import type { Bytes } from './bytes.ts';
 import { allStale, type Failure, finishListing, finishPart, isLoading, type Model, newModel, startListing, withBatch, withOpenKey } from './model.ts';
 import type { Query } from './place.ts';
@@ -46,7 +47,10 @@ export class Session {
 		void this.#repeat(() => this.#readHistory());
 		const onVisibilityChange = (): void => this.#update(this.#model);
 		document.addEventListener('visibilitychange', onVisibilityChange);
+		const onLogin = (): void => this.refresh();
+		addEventListener(LOGIN_CHANGED, onLogin);
 		return () => {
+			removeEventListener(LOGIN_CHANGED, onLogin);
 			document.removeEventListener('visibilitychange', onVisibilityChange);
 			this.#isClosed = true;
 			this.#stopWatch?.();

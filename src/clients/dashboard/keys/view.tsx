@@ -9,7 +9,7 @@ import { parseName, showName } from './bytes.ts';
 import { Changes } from './changes.tsx';
 import { KeyDetails } from './details.tsx';
 import { describeOutcome, NewKey } from './editor.tsx';
-import { type Edit, isUnfinished, useEdits } from './edits.ts';
+import { type Edit, isUnfinished, keepEditsOf, useEdits } from './edits.ts';
 import type { Format } from './formats.ts';
 import { type Model, withOpenKey } from './model.ts';
 import { hrefOf, type Place, parsePlace, placeAt, withKey } from './place.ts';
@@ -23,6 +23,7 @@ interface KeysProps {
 }
 
 export function KeysView({ writes, live, params }: KeysProps) {
+	keepEditsOf(live.login?.user?.name ?? '');
 	const place = parsePlace(params);
 	const isV2 = place?.keyspace === 'v2';
 	const [denials, setDenials] = useState(0);
