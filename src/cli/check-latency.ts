@@ -35,8 +35,8 @@ const CHECK: CommandSpec = {
        quorate check latency --listen http://ADDRESS:PORT
 
 Measures the RTT to the other members' machines and the fsync latency of the local disk before a
-cluster is started, and recommends a --tuning profile. Each endpoint can be a member's peer URL, or
-this command running with --listen.
+cluster is started, and reports the election timeout that they need. Each endpoint can be a member's
+peer URL, or this command running with --listen.
 
 If an endpoint is the client URL of a running member, also shows the RTTs between all members and the
 predicted write latency with each member as leader, and recommends a leader. To measure the requests of

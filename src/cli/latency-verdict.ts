@@ -1,11 +1,10 @@
-/** Derives a --tuning recommendation from the measured RTTs and fsync latencies, and formats the report. */
+/** Predicts the tuned election timeout from the measured RTTs and fsync latencies, and formats the report. */
 
 import type { Measured } from '../admin/doctor/fsync-latency.ts';
 import { ELECTION_MARGIN, FSYNCS_PER_ELECTION, RTTS_PER_ELECTION } from '../base/election-factors.ts';
 import { quantile } from '../base/quantile.ts';
+import { RAFT_OPTIONS } from '../config/options/raft.ts';
 import { TUNED_ELECTION_MILLISECONDS_MAX, TUNED_ELECTION_MILLISECONDS_MIN, TUNING_TICK_MILLISECONDS } from '../config/ticks.ts';
-import { PROFILES } from '../config/tuning-profile.ts';
-import { tunedTiming } from '../raft/tuning/timing.ts';
 
 const COLUMN = 12;
 const NOTE = 'Each URL: an HTTP round trip from this machine, with no disk write. fsync: one small write and its fdatasync on this machine.';
@@ -18,12 +17,6 @@ export function electionTimeoutFor(links: readonly Measured[], fsync: Measured):
 	return Math.ceil(within / TUNING_TICK_MILLISECONDS) * TUNING_TICK_MILLISECONDS;
 }
 
-/** Returns the fastest --tuning profile whose election timeout is at least `electionMs`, or null if there is none. */
-export function profileFor(electionMs: number): keyof typeof PROFILES | null {
-	const names = ['lan', 'cloud', 'wan'] as const;
-	return names.find((name) => PROFILES[name]['election-timeout'] >= electionMs) ?? null;
-}
-
 /** `between` holds the RTTs between the members of a running cluster. They count for the recommendation, but are not listed. */
 export function describeVerdict(links: readonly Measured[], fsync: Measured, between: readonly Measured[] = []): string {
 	const what = Math.max(...[...links, fsync].map((row) => row.what.length));
@@ -33,19 +26,12 @@ export function describeVerdict(links: readonly Measured[], fsync: Measured, bet
 		return [head, ...rows, '', 'No recommendation: at least one link and the disk must be measured.', NOTE, ''].join('\n');
 	}
 	const election = electionTimeoutFor([...links, ...between], fsync);
-	const heartbeat = tunedTiming(election / TUNING_TICK_MILLISECONDS).heartbeatTicks * TUNING_TICK_MILLISECONDS;
-	const profile = profileFor(election);
-	const fixed = profile === null ? `none has a long enough election timeout` : `--tuning=${profile}`;
-	return [
-		head,
-		...rows,
-		'',
-		`--tuning=auto would choose an election timeout of about ${election} ms and a heartbeat interval of ${heartbeat} ms.`,
-		`Fixed profile: ${fixed}.`,
-		'These measurements were made without load. Load and machine pauses increase latency; --tuning=auto adapts to that, but a fixed profile does not.',
-		NOTE,
-		'',
-	].join('\n');
+	const needed = `These links and this disk need an election timeout of about ${election} ms. Load and machine pauses can increase that.`;
+	const advice =
+		election > RAFT_OPTIONS['election-timeout'].default
+			? `That is more than the default allows for. Set --tuning=auto --election-timeout=${election} on all members.`
+			: 'The default settings allow for that: the members tune the timeout themselves.';
+	return [head, ...rows, '', needed, advice, NOTE, ''].join('\n');
 }
 
 /** Returns the same figures as `describeVerdict`, for --json. */
@@ -55,7 +41,7 @@ export function verdictJson(links: readonly Measured[], fsync: Measured, between
 		return { what, milliseconds: trouble === null ? { min, median, p99, max } : null, problem: trouble };
 	};
 	const election = isMeasured(links, fsync) ? electionTimeoutFor([...links, ...between], fsync) : null;
-	const tuning = election === null ? null : { electionMilliseconds: election, profile: profileFor(election) };
+	const tuning = election === null ? null : { electionMilliseconds: election };
 	return { links: links.map(rowOf), fsync: rowOf(fsync), tuning };
 }
 

@@ -15,7 +15,7 @@ import { type AutoCompaction, parseRetention } from './retention.ts';
 import { brokenSecurity, securityWarnings, tlsSettingsOf } from './security-check.ts';
 import { type BrokenRule, badConfig, good, type Result, type Setting } from './setting.ts';
 import { brokenStatefulSet } from './statefulset-check.ts';
-import { profileOf } from './tuning-profile.ts';
+import { profileOf, TIMEOUT_OPTIONS } from './tuning-profile.ts';
 import { mayBeSameUrl } from './urls.ts';
 import { quoteShort, readValues, type Values } from './values.ts';
 
@@ -39,7 +39,8 @@ export function checkSettings(settings: readonly Setting[]): Result<CheckedConfi
 	const isV2AccessGiven = given.has('v2-anonymous-access');
 	// The programs of those who set --enable-v2 for etcd rely on etcd's rules.
 	const keepsEtcdRules = given.has('enable-v2') && read.value['enable-v2'] && !isV2AccessGiven;
-	const values = keepsEtcdRules ? { ...read.value, 'v2-anonymous-access': true } : read.value;
+	const hasFixedTimeouts = !given.has('tuning') && TIMEOUT_OPTIONS.some((option) => given.has(option));
+	const values: Values = { ...read.value, ...(keepsEtcdRules && { 'v2-anonymous-access': true }), ...(hasFixedTimeouts && { tuning: 'off' }) };
 	const initialCluster =
 		values['initial-cluster'].length > 0 ? values['initial-cluster'] : [{ name: values.name, urls: values['initial-advertise-peer-urls'] }];
 	const broken = RULES.map((rule) => rule({ values, given, initialCluster })).find((outcome) => outcome !== null);
@@ -149,7 +150,7 @@ function isUnadvertised(given: ReadonlyMap<OptionName, Setting>): boolean {
 
 function tuningAgrees({ values, given }: RuleInput): BrokenRule | null {
 	const profile = profileOf(values.tuning);
-	const option = (['heartbeat-interval', 'election-timeout'] as const).find((each) => given.has(each) && values[each] !== profile?.[each]);
+	const option = TIMEOUT_OPTIONS.find((each) => given.has(each) && values[each] !== profile?.[each]);
 	return profile === null || option === undefined
 		? null
 		: { option, rule: `conflicts with --tuning=${values.tuning}, which sets it to ${profile[option]}` };

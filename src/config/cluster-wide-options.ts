@@ -2,14 +2,14 @@
 import { resolve } from 'node:path';
 import { showDuration } from '../base/duration.ts';
 import type { Config } from './config.ts';
+import { RAFT_OPTIONS } from './options/raft.ts';
+import { profileOf, TIMEOUT_OPTIONS } from './tuning-profile.ts';
 
 /** Keyed by option name. */
 export function clusterWideOptions(config: Config): Readonly<Record<string, string>> {
-	const { tuning, heartbeatInterval, electionTimeout, clientTls, peerTls, auth } = config;
-	const times = { 'heartbeat-interval': String(heartbeatInterval), 'election-timeout': String(electionTimeout) };
+	const { clientTls, peerTls, auth } = config;
 	return {
-		tuning,
-		...(tuning === 'off' || tuning === 'auto' ? times : {}),
+		...timingOptionsOf(config),
 		...(config.leaderPlacement === 'auto' ? { 'leader-placement': 'auto' } : {}),
 		'initial-cluster-token': config.initialClusterToken,
 		...compactionOf(config.autoCompaction),
@@ -26,6 +26,13 @@ export function clusterWideOptions(config: Config): Readonly<Record<string, stri
 		...(auth.auditLog === '' ? {} : { 'audit-log': auth.auditLog }),
 		...backupOptionsOf(config.backups),
 	};
+}
+
+/** Omits the defaults, so that the new member's own options have the same effect as on a founding member. */
+function timingOptionsOf({ tuning, heartbeatInterval, electionTimeout }: Config): Readonly<Record<string, string>> {
+	const times = { 'heartbeat-interval': heartbeatInterval, 'election-timeout': electionTimeout };
+	const changed = profileOf(tuning) === null ? TIMEOUT_OPTIONS.filter((name) => times[name] !== RAFT_OPTIONS[name].default) : [];
+	return tuning === 'auto' && changed.length === 0 ? {} : { tuning, ...Object.fromEntries(changed.map((name) => [name, String(times[name])])) };
 }
 
 /** Includes the paths of the key and credentials files, never their contents. A member that lacks a file fails its backups, and writes no plaintext. */

@@ -36,7 +36,7 @@ export function effectiveFields({ config, settings }: Pick<Configured, 'config' 
 	return Object.fromEntries(
 		NAMES.map((name) => {
 			const spec = optionSpec(name);
-			const value = read.value[name];
+			const value = timingOf(config)[name] ?? read.value[name];
 			if (name === 'data-dir') {
 				return [name, config.dataDir];
 			}
@@ -56,6 +56,11 @@ export function effectiveFields({ config, settings }: Pick<Configured, 'config' 
 			return [name, isTime ? showDuration(Number(value)) : typeof value === 'string' ? withoutSecrets(name, value) : value];
 		}),
 	);
+}
+
+/** The defaults of these options depend on each other. */
+function timingOf({ tuning, heartbeatInterval, electionTimeout }: Config): Partial<Record<OptionName, string | number>> {
+	return { tuning, 'heartbeat-interval': heartbeatInterval, 'election-timeout': electionTimeout };
 }
 
 function withoutSecrets(name: OptionName, text: string): string {
@@ -80,7 +85,7 @@ function shown(name: OptionName, setting: Setting | undefined, config: Config): 
 	if (name === 'initial-cluster') {
 		return quoted(clusterText(config));
 	}
-	const value = withoutSecrets(name, setting?.text ?? String(spec.default));
+	const value = withoutSecrets(name, String(timingOf(config)[name] ?? setting?.text ?? spec.default));
 	return spec.type === 'integer' || spec.type === 'boolean' ? value : quoted(value);
 }
 

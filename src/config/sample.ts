@@ -3,8 +3,11 @@
 import { wrap } from '../base/text/wrap.ts';
 import { rangeText } from './help.ts';
 import { GROUPS, type OptionName, optionSpec, shownDefault } from './options/table.ts';
+import { TIMEOUT_OPTIONS } from './tuning-profile.ts';
 
 const COLUMNS = 120;
+/** Listing these with their defaults would change the default of --tuning, or override that change. */
+const TUNING_OPTIONS: readonly OptionName[] = ['tuning', ...TIMEOUT_OPTIONS];
 
 export function sampleText(): string {
 	const groups = GROUPS.map(groupText);
@@ -22,6 +25,6 @@ function groupText(group: (typeof GROUPS)[number]): string {
 function optionText(name: OptionName): string {
 	const spec = optionSpec(name);
 	const value = spec.type === 'integer' || spec.type === 'boolean' ? String(spec.default) : JSON.stringify(shownDefault(name));
-	const isComputed = shownDefault(name).startsWith('<');
+	const isComputed = shownDefault(name).startsWith('<') || TUNING_OPTIONS.includes(name);
 	return `\n${wrap(`${spec.help}${rangeText(name)}`, '# ', COLUMNS)}${isComputed ? '# ' : ''}${name}: ${value}\n`;
 }

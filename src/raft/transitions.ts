@@ -15,14 +15,14 @@ import type { ReadIndexRequest } from './reads.ts';
 import type { Replica } from './replica.ts';
 import { followerState, leaderState, type RoleState } from './role-state.ts';
 import { ENTRY_KIND } from './state.ts';
-import { resetTimeoutBackoff } from './tuning/probes.ts';
+import { resetTimeout } from './tuning/probes.ts';
 import { randomizedTimeout } from './tuning/timing.ts';
 
 /** Called when this member sees a higher term, discovers the leader of the current term, or loses an election. */
 export function becomeFollower(replica: Replica, term: Term, leader: Slot): void {
 	assert(leader !== replica.self, 'a member cannot follow itself');
 	if (leader !== NO_MEMBER) {
-		resetTimeoutBackoff(replica);
+		resetTimeout(replica);
 	}
 	enter(replica, term, followerState(leader, { silence: 0, timeoutTicks: randomizedTimeout(replica) }));
 }

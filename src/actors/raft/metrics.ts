@@ -4,20 +4,20 @@ import { counter, gauge, type Metric } from '../../base/metric.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
 import type { CoreStatus } from '../../raft/core.ts';
 
-/** A tick that comes more than this many intervals after the previous one counts as a delayed heartbeat. */
+/** A tick that comes more than this many configured heartbeat intervals after the previous one counts as a delayed heartbeat. */
 const DELAYED_INTERVALS = 2;
 
 export class RaftMeter {
 	readonly #clock: Clock;
-	readonly #tickSeconds: number;
+	readonly #heartbeatSeconds: number;
 	#leader: Slot = NO_MEMBER;
 	#leaderChanges = 0;
 	#delayedHeartbeats = 0;
 	#tickedAt: number | null = null;
 
-	constructor(clock: Clock, tickSeconds: number) {
+	constructor(clock: Clock, heartbeatSeconds: number) {
 		this.#clock = clock;
-		this.#tickSeconds = tickSeconds;
+		this.#heartbeatSeconds = heartbeatSeconds;
 	}
 
 	/** As in etcd, counts a change only if the new leader differs from the last known leader. Losing the leader is not a change. */
@@ -30,7 +30,7 @@ export class RaftMeter {
 
 	ticked(isLeader: boolean): void {
 		const now = this.#clock();
-		if (isLeader && this.#tickedAt !== null && now - this.#tickedAt > DELAYED_INTERVALS * this.#tickSeconds) {
+		if (isLeader && this.#tickedAt !== null && now - this.#tickedAt > DELAYED_INTERVALS * this.#heartbeatSeconds) {
 			this.#delayedHeartbeats += 1;
 		}
 		this.#tickedAt = isLeader ? now : null;

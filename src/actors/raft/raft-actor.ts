@@ -105,7 +105,7 @@ export class RaftActor implements Actor<'raft'> {
 		this.#abstention = new Abstention(options.identity, ports);
 		this.#placement = new RaftPlacement({ self, boot, settings: options.placement, tickMilliseconds }, ports);
 		this.#storage = ports.storage === null ? null : new StallDetector(tickMilliseconds, ports.storage.probe);
-		this.#meter = new RaftMeter(ports.clock, options.tickSeconds);
+		this.#meter = new RaftMeter(ports.clock, options.tickSeconds * options.config.heartbeatTicks);
 	}
 
 	/** The core starts once both `log_opened` and `store_opened` have arrived. */

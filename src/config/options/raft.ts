@@ -10,7 +10,7 @@ export const RAFT_OPTIONS = {
 		min: 1,
 		max: 10_000,
 		default: 100,
-		help: "Interval between the leader's heartbeats.",
+		help: "Interval between the leader's heartbeats. Setting it changes the default of --tuning to off.",
 	},
 	'election-timeout': {
 		type: 'integer',
@@ -18,7 +18,7 @@ export const RAFT_OPTIONS = {
 		min: 5,
 		max: 50_000,
 		default: 1000,
-		help: 'Time without contact from a leader after which a member starts an election. Must be at least 5 heartbeat intervals.',
+		help: 'Time without contact from a leader after which a member starts an election. Must be at least 5 heartbeat intervals. Setting it changes the default of --tuning to off.',
 	},
 	'initial-election-tick-advance': {
 		type: 'boolean',
@@ -52,8 +52,8 @@ export const LEADER_OPTIONS = {
 	tuning: {
 		type: 'choice',
 		choices: TUNINGS,
-		default: 'off',
-		help: 'Preset for the heartbeat interval and election timeout: lan (50 and 500 ms), cloud (150 and 1500 ms) or wan (300 and 3000 ms). With auto, the leader measures its RTTs and all members adjust their timeouts together. Must be the same on every member.',
+		default: 'auto',
+		help: 'With auto, the members shorten the heartbeat interval and the election timeout as far as their links and disks allow. The default is off if --heartbeat-interval or --election-timeout is set. The presets fix both: lan (50 and 500 ms), cloud (150 and 1500 ms) or wan (300 and 3000 ms). Use the same value on every member.',
 	},
 	'leader-priority': {
 		type: 'integer',

@@ -5,8 +5,8 @@
  * Tuning never touches terms, votes or the log, so a bad value can cause an election but cannot violate safety. Three rules avoid needless elections:
  *  - Shortening the timeout never makes the election timer expire immediately.
  *  - The heartbeat interval is based on the shortest timeout that any voter uses.
- *  - Each change is small enough that members still using the old timeout receive heartbeats in time.
- * A failed campaign doubles the candidate's timeout, so that the cluster can still elect a leader if latency has grown beyond the timeout.
+ *  - A follower uses the tuned timeout only while its leader sends probes. A leader with tuning off sends its heartbeats at the configured rate.
+ * A failed campaign doubles the candidate's timeout, up to the configured one, in case the latency has grown beyond the tuned timeout.
  */
 import type { Slot } from '../../base/brand.ts';
 import type { Envelope, TimingReply } from '../message.ts';
@@ -19,17 +19,24 @@ import { Tuner } from './tuner.ts';
 /** Interval at which the leader probes its followers and reevaluates the timeout. */
 const PROBE_TICKS = 10;
 
-/** Adopts a timeout that the store has applied. Caps the election timer's elapsed ticks, so that a shorter timeout does not start an election. */
+/** Called with each timeout that the store has applied. */
 export function onTuned(replica: Replica, electionTicks: number): void {
-	const { tuning, config } = replica;
+	const { tuning, config, state } = replica;
 	if (tuning === null || config.tuning === undefined) {
 		return;
 	}
 	tuning.replicated = withinBounds(electionTicks, config.tuning);
-	replica.timing = tunedTiming(tuning.replicated);
+	if (tuning.isProbed || state.role === 'leader') {
+		adoptTimeout(replica, tuning.replicated);
+	}
+}
+
+/** Caps the election timer's elapsed ticks, so that a shorter timeout does not start an election. */
+function adoptTimeout(replica: Replica, electionTicks: number): void {
+	replica.timing = tunedTiming(electionTicks, replica.config);
 	const { state } = replica;
 	if (state.role === 'follower') {
-		replica.state = { ...state, silence: Math.min(state.silence, tuning.replicated - 1), timeoutTicks: randomizedTimeout(replica) };
+		replica.state = { ...state, silence: Math.min(state.silence, electionTicks - 1), timeoutTicks: randomizedTimeout(replica) };
 	}
 }
 
@@ -50,17 +57,17 @@ export function recordHeartbeatGap({ tuning, leader }: Replica, ticks: number): 
 
 /** Doubles the timeout after a failed campaign, since the links or disks may be too slow for the current one. */
 export function backOffTimeout(replica: Replica): void {
-	const { tuning } = replica.config;
-	if (tuning !== undefined && replica.state.role !== 'follower') {
-		replica.timing = tunedTiming(withinBounds(2 * replica.timing.electionTicks, tuning));
+	const { tuning, state, timing, config, outageTicks } = replica;
+	if (tuning !== null && state.role !== 'follower' && timing.electionTicks < outageTicks) {
+		replica.timing = tunedTiming(Math.min(2 * timing.electionTicks, outageTicks), config);
 	}
 }
 
-/** Undoes the backoff from failed campaigns once there is a leader. */
-export function resetTimeoutBackoff(replica: Replica): void {
-	const { tuning, config } = replica;
-	if (tuning !== null) {
-		replica.timing = tuning.replicated === null ? config : tunedTiming(tuning.replicated);
+/** Called when this member finds a leader. The configured timeout applies until that leader's first probe. */
+export function resetTimeout(replica: Replica): void {
+	if (replica.tuning !== null) {
+		replica.tuning.isProbed = false;
+		replica.timing = replica.config;
 	}
 }
 
@@ -71,6 +78,9 @@ export function tickTuner(replica: Replica, state: LeaderState): void {
 	}
 	if (tuning.leadership?.state !== state) {
 		tuning.leadership = { state, tuner: new Tuner(config.tuning, config.electionTicks) };
+		if (tuning.replicated !== null && tuning.replicated > replica.timing.electionTicks) {
+			adoptTimeout(replica, tuning.replicated);
+		}
 	}
 	const { tuner } = tuning.leadership;
 	tuner.recordOwnFsync(ledger.stalledTicks, state.now);
@@ -102,11 +112,17 @@ export function heartbeatTicks(replica: Replica, state: LeaderState): number {
 		return replica.timing.heartbeatTicks;
 	}
 	const least = leadership.tuner.shortestInEffect(replica.timing.electionTicks, state.now);
-	return Math.min(replica.timing.heartbeatTicks, tunedTiming(least).heartbeatTicks);
+	return Math.min(replica.timing.heartbeatTicks, tunedTiming(least, replica.config).heartbeatTicks);
 }
 
 export function onTimingRequest(replica: Replica, { from }: Envelope, stamp: number): void {
 	const { tuning } = replica;
+	if (tuning !== null && !tuning.isProbed && from === replica.leader) {
+		tuning.isProbed = true;
+		if (tuning.replicated !== null) {
+			adoptTimeout(replica, tuning.replicated);
+		}
+	}
 	replica.draft.send(from, replica.term, {
 		kind: 'timing_reply',
 		stamp,

@@ -5,7 +5,6 @@
  * A gap that caused no election is not remembered: one delayed packet should not slow down the failover for many minutes. All times are in ticks.
  */
 import { NO_MEMBER, type Slot } from '../../base/brand.ts';
-import { ELECTION_MARGIN, GAPS_PER_ELECTION } from '../../base/election-factors.ts';
 import { RecentPeak } from './recent-peak.ts';
 import type { TuningBounds } from './timing.ts';
 
@@ -13,14 +12,6 @@ import type { TuningBounds } from './timing.ts';
 const REMEMBERED_TICKS = 90_000;
 /** A member that has just started is slow to read its messages, which says nothing about the leader. */
 const STARTUP_TICKS = 1_000;
-
-/**
- * Returns the gap for which the tuner proposes the configured timeout. A longer gap gets no safety factor, so that a short stall does not make a
- * failover slower than without tuning.
- */
-export function stallGapMax(configuredTicks: number): number {
-	return Math.floor(configuredTicks / (GAPS_PER_ELECTION * ELECTION_MARGIN));
-}
 
 export class LeaderStalls {
 	readonly #bounds: TuningBounds;
@@ -38,7 +29,7 @@ export class LeaderStalls {
 
 	/** The gap between a leader's messages that the election timeout should allow for, or 0. */
 	get gapToAllow(): number {
-		return Math.min(this.#longest.at(this.#now), stallGapMax(this.#configuredTicks));
+		return this.#longest.at(this.#now);
 	}
 
 	tick(): void {

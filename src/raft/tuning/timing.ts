@@ -21,9 +21,11 @@ export interface TuningBounds {
 /** With 10 ms ticks, this allows at most 50 heartbeats per second. The shortest election timeout still spans 7 heartbeats. */
 const HEARTBEAT_TICKS_MIN = 2;
 
-export function tunedTiming(electionTicks: number): Timing {
+/** Heartbeats are never less frequent than configured, because a member without automatic tuning expects them at that rate. */
+export function tunedTiming(electionTicks: number, configured: Timing): Timing {
 	assert(electionTicks > HEARTBEAT_TICKS_MIN, () => `election timeout of ${electionTicks} ticks is too short`);
-	return { electionTicks, heartbeatTicks: Math.max(HEARTBEAT_TICKS_MIN, Math.floor(electionTicks / HEARTBEATS_PER_ELECTION)) };
+	const heartbeatTicks = Math.max(HEARTBEAT_TICKS_MIN, Math.floor(electionTicks / HEARTBEATS_PER_ELECTION));
+	return { electionTicks, heartbeatTicks: Math.min(heartbeatTicks, configured.heartbeatTicks) };
 }
 
 /** Returns how long to wait for a leader or for votes before campaigning. With tuning, a failed campaign doubles the timeout (probes.ts). */

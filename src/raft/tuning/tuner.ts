@@ -2,26 +2,32 @@
  * Computes the election timeout that a leader proposes, from the measured RTTs, gaps between messages and fsync latencies. All times are in ticks.
  * probes.ts takes the measurements. The raft actor turns a proposal into a command that all members apply.
  *
+ * Only the steady RTT can lift the timeout above the configured one, so no stall, lost packet or slow fsync makes a failover slower than without
+ * tuning. The calculation uses the slowest voter rather than the average, because an election may need that voter.
+ *
  * The timeout is raised immediately, but lowered only after a calm period (one in which no increase was needed). A decrease at most halves the
  * timeout and stays 25% above the required value. To prevent oscillation, each increase doubles the next calm period, and each decrease halves it.
- * The calculation uses the slowest voter rather than the average, because an election may need that voter.
  */
 import type { Slot } from '../../base/brand.ts';
 import { ELECTION_MARGIN, FSYNCS_PER_ELECTION, GAPS_PER_ELECTION, RTTS_PER_ELECTION } from '../../base/election-factors.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { quantile } from '../../base/quantile.ts';
 import type { TimingReply } from '../message.ts';
 import type { LeaderState } from '../role-state.ts';
 import { RecentPeak } from './recent-peak.ts';
-import { LeaderStalls, stallGapMax } from './stalls.ts';
+import { LeaderStalls } from './stalls.ts';
 import { type TuningBounds, withinBounds } from './timing.ts';
 
-/** The median of this many RTTs counts. They span two seconds, so the probes that one stall or one retransmission delays are a minority. */
+/** The number of recent RTTs that count. They span two seconds, so the probes that one stall or one retransmission delays are a minority. */
 const RTT_SAMPLES = 21;
 
 class VoterTimes {
 	/** The median RTT in the leader's ticks. It is measured between the raft actors, so it includes queueing at both ends. */
 	readonly rtt = new RecentPeak();
-	#rttSamples: readonly number[] = [];
+	/** The shortest of the recent RTTs, which is the delay that every probe has had. */
+	readonly steadyRtt = new RecentPeak();
+	/** The initial zeros keep the first few probes from counting on their own. */
+	#rttSamples: readonly number[] = new Array(RTT_SAMPLES).fill(0);
 	/** The longest gap between messages seen by the leader or the voter, in ticks. Lost and delayed messages increase it. */
 	readonly gap = new RecentPeak();
 	/** The voter's longest fsync latency. */
@@ -35,9 +41,10 @@ class VoterTimes {
 	electionTicks = 0;
 
 	recordRtt(ticks: number, now: number): void {
-		this.#rttSamples = [...this.#rttSamples, ticks].slice(-RTT_SAMPLES);
-		const sorted = [...this.#rttSamples].sort((a, b) => a - b);
-		this.rtt.record(sorted[Math.floor((sorted.length - 1) / 2)] ?? ticks, now);
+		this.#rttSamples = [...this.#rttSamples.slice(1), ticks];
+		const sorted = this.#rttSamples.toSorted((a, b) => a - b);
+		this.rtt.record(quantile(sorted, 0.5), now);
+		this.steadyRtt.record(quantile(sorted, 0), now);
 	}
 
 	/** True if the voter was recently down. Its samples are ignored during this time, because the outage and the restart distort them. */
@@ -52,9 +59,9 @@ export type TimingReport = Omit<TimingReply, 'kind'>;
 const LOWER_SHARE = 0.8;
 const CALM_TICKS_MIN = 1_000;
 const CALM_TICKS_MAX = 60_000;
-/** Limits on a single change, so that members still using the old timeout receive heartbeats in time (ten are sent per timeout). */
-const RAISE_FACTOR_MAX = 4;
 const LOWER_FACTOR_MAX = 2;
+/** Increases that follow each other within this time count as one, because a pending fsync raises the timeout in many small steps. */
+const BURST_TICKS = 100;
 /** A voter's report expires after this long. A decrease needs fresh reports from all voters. Unapplied proposals also expire after this long. */
 const FRESH_TICKS = 100;
 /** How long a voter's samples are ignored after it was down. The peaks that it reports can include startup delays for this long. */
@@ -62,31 +69,32 @@ const SETTLE_TICKS = 1_000;
 
 export class Tuner {
 	readonly #bounds: TuningBounds;
-	/** The configured timeout. It is the lower limit for proposals if any voter has automatic tuning off. */
-	readonly #default: number;
+	readonly #configuredTicks: number;
 	readonly #voters = new Map<Slot, VoterTimes>();
 	readonly #ownFsync = new RecentPeak();
 	readonly #ownGap = new RecentPeak();
 	#calmSince = 0;
 	#calmTicks = CALM_TICKS_MIN;
+	#raisedAt = Number.NEGATIVE_INFINITY;
 	/** The highest required timeout since the calm period began. */
 	#peak = 0;
 	#proposal: { readonly electionTicks: number; readonly at: number } | null = null;
 
-	constructor(bounds: TuningBounds, electionTicks: number) {
+	constructor(bounds: TuningBounds, configuredTicks: number) {
 		this.#bounds = bounds;
-		this.#default = electionTicks;
+		this.#configuredTicks = configuredTicks;
 	}
 
 	onReport(from: Slot, report: TimingReport, now: number): void {
 		const times = this.#timesOf(from);
-		if (times.isSettling(report.stamp)) {
-			// If retransmissions take longer than the timeout, a voter is always settling. Its gaps must still lengthen the timeout.
-			times.gap.record(Math.min(report.silence, stallGapMax(this.#default)), now);
-		} else {
+		if (!times.isSettling(report.stamp)) {
 			times.recordRtt(Math.max(0, now - report.stamp) + 1, now);
 			times.gap.record(report.silence, now);
 			times.fsync.record(report.fsync, now);
+		} else if (report.silence >= this.#bounds.electionTicksMin) {
+			// If retransmissions take longer than the timeout, a voter is always settling. Such gaps must still lengthen the timeout.
+			// A shorter gap may only be the ticks that the voter caught up on when it resumed.
+			times.gap.record(report.silence, now);
 		}
 		times.reportedAt = now;
 		times.electionTicks = report.electionTicks;
@@ -132,57 +140,72 @@ export class Tuner {
 			}
 			this.#proposal = null;
 		}
-		const required = this.requiredTicks(voters, now);
+		const ceiling = this.#ceilingTicks(voters, now);
+		const required = Math.min(ceiling, this.requiredTicks(voters, now));
 		this.#peak = Math.max(this.#peak, required);
+		const enough = withinBounds(Math.min(ceiling, this.#peak * ELECTION_MARGIN), this.#bounds);
 		if (withinBounds(required, this.#bounds) > current) {
-			this.#calmTicks = Math.min(CALM_TICKS_MAX, 2 * this.#calmTicks);
-			return this.#proposeTimeout(Math.min(required * ELECTION_MARGIN, current * RAISE_FACTOR_MAX), current, now);
+			return this.#raise(enough, now);
 		}
-		if ((replicated ?? this.#default) < current) {
-			// This leader needed a longer timeout than the replicated one to get elected, so it proposes that timeout.
-			return this.#proposeTimeout(current, 0, now);
+		if ((replicated ?? this.#configuredTicks) < current) {
+			// This leader was elected with a longer timeout than the replicated one, after a failed campaign or a restart.
+			return this.#proposeTimeout(current, now);
 		}
-		if (!voters.every((voter) => this.#isFresh(voter, now))) {
+		if (now >= CALM_TICKS_MIN && this.#isFarAbove(current, withinBounds(ceiling, this.#bounds))) {
+			return this.#proposeTimeout(ceiling, now);
+		}
+		if (!voters.every((voter) => this.#isMeasured(voter, now))) {
 			this.#beginCalm(now);
 			return null;
 		}
-		return now - this.#calmSince < this.#calmTicks ? null : this.#lower(current, now);
+		return now - this.#calmSince < this.#calmTicks ? null : this.#lower({ current, enough }, now);
 	}
 
-	/** Returns the shortest timeout that the recent measurements allow, ignoring the bounds. */
+	/** Returns the shortest timeout that the recent measurements allow, ignoring the bounds and the ceiling. */
 	requiredTicks(voters: readonly Slot[], now: number): number {
 		let required = Math.max(FSYNCS_PER_ELECTION * this.#ownFsync.at(now), GAPS_PER_ELECTION * this.#ownGap.at(now));
 		for (const voter of voters) {
-			const times = this.#voters.get(voter);
-			if (times !== undefined) {
-				const gap = times.gap.at(now);
-				const forGaps = Math.max(gap, GAPS_PER_ELECTION * Math.min(gap, stallGapMax(this.#default)));
-				const forVote = RTTS_PER_ELECTION * times.rtt.at(now) + FSYNCS_PER_ELECTION * times.fsync.at(now);
-				const isFixed = times.electionTicks === 0 && times.reportedAt > 0;
-				required = Math.max(required, forGaps, forVote, isFixed ? this.#default : 0);
-			}
+			const times = this.#timesOf(voter);
+			const forGaps = GAPS_PER_ELECTION * times.gap.at(now);
+			const forVote = RTTS_PER_ELECTION * times.rtt.at(now) + FSYNCS_PER_ELECTION * times.fsync.at(now);
+			const isFixed = times.electionTicks === 0 && times.reportedAt > 0;
+			required = Math.max(required, forGaps, forVote, isFixed ? this.#configuredTicks : 0);
 		}
 		return required;
 	}
 
-	#lower(current: number, now: number): number | null {
-		const enough = withinBounds(this.#peak * ELECTION_MARGIN, this.#bounds);
-		this.#beginCalm(now);
+	/** Returns the longest timeout that may be proposed: the configured one, unless the steady RTT needs more. */
+	#ceilingTicks(voters: readonly Slot[], now: number): number {
+		const steadyRtt = Math.max(0, ...voters.map((voter) => this.#timesOf(voter).steadyRtt.at(now)));
+		return Math.max(this.#configuredTicks, ELECTION_MARGIN * RTTS_PER_ELECTION * steadyRtt);
+	}
+
+	/** True if the RTT no longer justifies the timeout. A ceiling that follows the RTT varies a little, which must not cause a proposal each time. */
+	#isFarAbove(current: number, ceiling: number): boolean {
+		return ceiling === this.#configuredTicks ? current > ceiling : current * LOWER_SHARE >= ceiling;
+	}
+
+	#raise(electionTicks: number, now: number): number {
+		if (now - this.#raisedAt >= BURST_TICKS) {
+			this.#calmTicks = Math.min(CALM_TICKS_MAX, 2 * this.#calmTicks);
+		}
+		this.#raisedAt = now;
+		return this.#proposeTimeout(electionTicks, now);
+	}
+
+	#lower({ current, enough }: { readonly current: number; readonly enough: number }, now: number): number | null {
 		if (enough > current * LOWER_SHARE) {
+			this.#beginCalm(now);
 			return null;
 		}
 		this.#calmTicks = Math.max(CALM_TICKS_MIN, this.#calmTicks / 2);
-		return this.#proposeTimeout(Math.max(enough, current / LOWER_FACTOR_MAX), current, now);
+		return this.#proposeTimeout(Math.max(enough, current / LOWER_FACTOR_MAX), now);
 	}
 
-	#proposeTimeout(electionTicks: number, current: number, now: number): number | null {
-		const wanted = withinBounds(electionTicks, this.#bounds);
+	#proposeTimeout(electionTicks: number, now: number): number {
 		this.#beginCalm(now);
-		if (wanted === current) {
-			return null;
-		}
-		this.#proposal = { electionTicks: wanted, at: now };
-		return wanted;
+		this.#proposal = { electionTicks: withinBounds(electionTicks, this.#bounds), at: now };
+		return this.#proposal.electionTicks;
 	}
 
 	#beginCalm(now: number): void {
@@ -190,9 +213,9 @@ export class Tuner {
 		this.#peak = 0;
 	}
 
-	#isFresh(voter: Slot, now: number): boolean {
-		const times = this.#voters.get(voter);
-		return times !== undefined && times.reportedAt > 0 && now - times.reportedAt < FRESH_TICKS;
+	#isMeasured(voter: Slot, now: number): boolean {
+		const times = this.#timesOf(voter);
+		return times.reportedAt > 0 && now - times.reportedAt < FRESH_TICKS && !times.isSettling(now);
 	}
 
 	#timesOf(voter: Slot): VoterTimes {
@@ -206,6 +229,8 @@ export class TuningState {
 	now = 0;
 	/** The election timeout in the store, in ticks, or null if the configured timeout applies. */
 	replicated: number | null = null;
+	/** True once the leader that this member follows has sent a probe, which shows that it uses automatic tuning. */
+	isProbed = false;
 	readonly silence = new RecentPeak();
 	readonly fsync = new RecentPeak();
 	readonly stalls: LeaderStalls;

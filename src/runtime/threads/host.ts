@@ -148,7 +148,8 @@ export class Host implements Executor {
 		this.run(() => {
 			mailbox.actor = actor;
 			mailbox.tick = options.tickMilliseconds ?? this.#options.tickMilliseconds;
-			getOrInsert(this.#timers, mailbox.tick, () => new TickTimer(mailbox.tick, () => this.#schedule()));
+			const intervals = { tickMilliseconds: mailbox.tick, heartbeatMilliseconds: this.#options.tickMilliseconds };
+			getOrInsert(this.#timers, mailbox.tick, () => new TickTimer(intervals, () => this.#schedule()));
 			mailbox.afterIteration = options.afterIteration;
 			actor.start?.();
 			for (const message of mailbox.early.splice(0)) {
@@ -373,8 +374,7 @@ export class Host implements Executor {
 
 	#tickDue(): void {
 		for (const [milliseconds, timer] of this.#timers) {
-			if (timer.isDue()) {
-				timer.markTicked();
+			for (let due = timer.takeDue(); due > 0; due--) {
 				this.#tick(milliseconds);
 			}
 		}

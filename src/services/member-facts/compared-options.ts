@@ -29,7 +29,7 @@ const LOCAL_URL = /^(unixs?:|https?:\/\/(localhost|127\.[\d.]+|\[::1\]):)/;
 const COMPARED: Readonly<Record<string, ComparedOption>> = {
 	'election-timeout': { value: ({ electionTimeout }) => showDuration(electionTimeout), effect: TIMES },
 	'heartbeat-interval': { value: ({ heartbeatInterval }) => showDuration(heartbeatInterval), effect: TIMES },
-	tuning: { value: ({ tuning }) => tuning, effect: TIMES },
+	tuning: { value: ({ tuning }) => tuning, effect: 'the election timeout is shortened only if all voters have auto' },
 	'leader-placement': {
 		value: ({ leaderPlacement }) => leaderPlacement,
 		effect: 'leadership stops following the write latency once it reaches a member with off',

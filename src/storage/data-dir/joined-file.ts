@@ -40,13 +40,19 @@ export function hasJoined(directory: string): boolean {
 /** Returns null if the file does not exist. Certificate paths are rebased onto `directory`, which may have moved since the member joined. */
 export function readJoined(directory: string): Joined | null {
 	const joined = readChecksummedFile(directory, FILE);
-	return joined === null ? null : withoutOpenV2(resolvePaths(directory, joined));
+	return joined === null ? null : withoutDefaultTiming(withoutOpenV2(resolvePaths(directory, joined)));
 }
 
 /** 0.9.0 passed on its default of --v2-anonymous-access, which no operator has chosen. A deliberate choice is inherited as --enable-v2=true. */
 function withoutOpenV2(joined: Joined): Joined {
 	const options = Object.entries(joined.options).filter(([name, text]) => name !== 'v2-anonymous-access' || text !== 'true');
 	return { ...joined, options: Object.fromEntries(options) };
+}
+
+/** 0.9.0 also passed on these defaults, which would turn off automatic tuning in the whole cluster. A deliberate `off` is inherited alone. */
+function withoutDefaultTiming(joined: Joined): Joined {
+	const { tuning, 'heartbeat-interval': heartbeat, 'election-timeout': election, ...others } = joined.options;
+	return tuning === 'off' && heartbeat === '100' && election === '1000' ? { ...joined, options: others } : joined;
 }
 
 /** Durable on return. `files` maps file names to contents, and the options refer to the files by name. */

@@ -1,6 +1,6 @@
 /**
  * Checks that a leader lowers the election timeout only as far as the last second's measurements allow: four RTTs, and twice each voter's reported
- * silence and fsync time (raft/tuning/probes.ts). A silence counts only once as it nears the configured timeout.
+ * silence and fsync time (raft/tuning/probes.ts), up to the configured timeout. Also checks that only the RTT lifts the timeout above that.
  * The tuner ignores a few slow probes, so the RTT is the shortest of a voter's recent ones.
  * RTTs are measured with the timestamps of the leader's own timing requests, so that a paused process does
  * not distort them.
@@ -24,6 +24,8 @@ interface Leadership {
 	readonly samples: Sample[];
 	/** The latest RTTs of each voter. */
 	readonly rtts: Map<Slot, readonly number[]>;
+	/** The longest RTT that RTTS_KEPT consecutive probes of a voter have all had. */
+	steadyRttMax: number;
 }
 
 interface Sample {
@@ -40,6 +42,8 @@ const MILLISECONDS_MAX = 5_000;
 const WINDOW_TICKS = 100;
 const WAITING_TICKS = 20;
 const RTTS_KEPT = 21;
+/** An RTT that is measured here can be this much too short, because the leader's timestamps are ten ticks apart. */
+const RTT_ERROR_TICKS = 11;
 
 export class TuningIsMeasured extends NoopObserver {
 	readonly #facts: MembershipFacts;
@@ -63,7 +67,7 @@ export class TuningIsMeasured extends NoopObserver {
 		}
 		const leadership = this.#leaderships.get(epoch);
 		if (leadership?.term !== term) {
-			this.#leaderships.set(epoch, { term, lastStamp: message.stamp, samples: [], rtts: new Map() });
+			this.#leaderships.set(epoch, { term, lastStamp: message.stamp, samples: [], rtts: new Map(), steadyRttMax: 0 });
 			return;
 		}
 		leadership.lastStamp = message.stamp;
@@ -80,11 +84,13 @@ export class TuningIsMeasured extends NoopObserver {
 				const { stamp, silence, fsync } = envelope.message;
 				const rtts = [...(leadership.rtts.get(envelope.from) ?? []), leadership.lastStamp - stamp].slice(-RTTS_KEPT);
 				leadership.rtts.set(envelope.from, rtts);
-				const forSilence = Math.max(silence, Math.min(2 * silence, this.#configured() / TICK_MILLISECONDS / 2));
+				if (rtts.length === RTTS_KEPT) {
+					leadership.steadyRttMax = Math.max(leadership.steadyRttMax, Math.min(...rtts));
+				}
 				leadership.samples.push({
 					from: envelope.from,
 					at: leadership.lastStamp,
-					needed: Math.max(4 * Math.min(...rtts), forSilence, 2 * fsync),
+					needed: Math.min(this.#configured() / TICK_MILLISECONDS, Math.max(4 * Math.min(...rtts), 2 * silence, 2 * fsync)),
 				});
 			}
 		} else if (message.kind === 'tuned' && from.role === 'store') {
@@ -104,10 +110,14 @@ export class TuningIsMeasured extends NoopObserver {
 		const { boot, requestId } = command.origin;
 		const name = `${member.slot} ${boot} ${requestId}`;
 		const milliseconds = readUint32(command.body, 0);
-		if (this.#proposals.has(name) || milliseconds >= (this.#inEffect.get(member.epoch) ?? this.#configured())) {
+		if (this.#proposals.has(name)) {
 			return;
 		}
 		this.#proposals.add(name);
+		if (milliseconds >= (this.#inEffect.get(member.epoch) ?? this.#configured())) {
+			this.#checkIncrease(member, milliseconds);
+			return;
+		}
 		this.lowered++;
 		const { lastStamp, samples } = this.#leaderships.get(member.epoch) ?? { lastStamp: 0, samples: [] };
 		for (const { from, at, needed } of samples) {
@@ -117,6 +127,15 @@ export class TuningIsMeasured extends NoopObserver {
 				() => `member ${member.slot} proposes an election timeout of ${milliseconds} ms, but the reply from member ${from} requires ${needed} ticks`,
 			);
 		}
+	}
+
+	#checkIncrease({ slot, epoch }: ObservedMember, milliseconds: number): void {
+		const rtt = (this.#leaderships.get(epoch)?.steadyRttMax ?? 0) + RTT_ERROR_TICKS;
+		verify(
+			milliseconds <= Math.max(this.#configured(), this.#inEffect.get(epoch) ?? 0, 5 * rtt * TICK_MILLISECONDS),
+			'tuning is measured',
+			() => `member ${slot} proposes an election timeout of ${milliseconds} ms, but no RTT has stayed above ${rtt} ticks`,
+		);
 	}
 
 	/** True if the member is a voter in both the latest membership and the previous one, because the leader may not have applied the latest. */

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
 import { runCheck } from '../../../src/cli/check-latency.ts';
-import { describeVerdict, electionTimeoutFor, profileFor } from '../../../src/cli/latency-verdict.ts';
+import { describeVerdict, electionTimeoutFor } from '../../../src/cli/latency-verdict.ts';
 
 const FSYNC = { what: 'flush', values: [1, 2, 3], trouble: null };
 
@@ -20,21 +20,18 @@ test('cli: check latency: the slowest link determines the election timeout, with
 	);
 });
 
-test('cli: check latency: the fastest profile with a long enough timeout is chosen', () => {
-	assert.deepEqual([150, 500, 501, 3_000, 3_001].map(profileFor), ['lan', 'lan', 'cloud', 'wan', null]);
-});
-
-test('cli: check latency: the heartbeat interval is a whole number of ticks, and at least 20 ms', () => {
-	const heartbeats = [0.2, 80].map((rtt) => /heartbeat interval of (\d+) ms/.exec(describeVerdict([link(rtt)], FSYNC))?.[1]);
-	assert.deepEqual(heartbeats, ['20', '40']);
+test('cli: check latency: members that are 71 ms apart need no option', () => {
+	const verdict = describeVerdict([link(71)], FSYNC);
+	assert.match(verdict, /about 370 ms[\s\S]*The default settings allow for that/);
+	assert.doesNotMatch(verdict, /--/);
 });
 
 test('cli: check latency: without measurements there is no recommendation', () => {
 	assert.match(describeVerdict([{ what: 'http://a', values: [], trouble: 'refused' }], FSYNC), /refused[\s\S]*No recommendation/);
 });
 
-test("cli: check latency: the RTTs between a running cluster's members count for the profile", () => {
-	assert.match(describeVerdict([link(0.2)], FSYNC, [link(200)]), /--tuning=cloud/);
+test("cli: check latency: the RTTs between a running cluster's members count for the recommendation", () => {
+	assert.match(describeVerdict([link(0.2)], FSYNC, [link(200)]), /--election-timeout=1010 /);
 });
 
 test('cli: check latency: a listener and the disk are measured, and a recommendation is printed', async () => {
@@ -45,5 +42,5 @@ test('cli: check latency: a listener and the disk are measured, and a recommenda
 	await runCheck(['latency', '--endpoints', endpoint, '--data-dir', tmpdir(), '--rounds', '5'], (text) => void written.push(text));
 	server.close();
 	assert.equal(process.exitCode, 0);
-	assert.match(written.join(''), new RegExp(`${endpoint}( +[0-9.]+){4}\nfsync in .*( +[0-9.]+){4}\n\n--tuning=auto would choose`));
+	assert.match(written.join(''), new RegExp(`${endpoint}( +[0-9.]+){4}\nfsync in .*( +[0-9.]+){4}\n\nThese links and this disk need`));
 });

@@ -1,24 +1,72 @@
-/** Tests --tuning: the timeouts of each preset, and the options that conflict with it. */
+/** Tests --tuning: its default, the timeouts of each preset, and the options that conflict with it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Loaded, loadConfig } from '../../../src/config/load.ts';
+import { clusterWideOptions } from '../../../src/config/cluster-wide-options.ts';
+import { effectiveFields, effectiveText } from '../../../src/config/effective.ts';
+import { type Configured, type Loaded, loadConfig } from '../../../src/config/load.ts';
+import { sampleText } from '../../../src/config/sample.ts';
 import { raftTicks } from '../../../src/config/ticks.ts';
 
 function load(...argv: readonly string[]): Loaded {
 	return loadConfig(argv, {}, () => ({ ok: false, problem: 'no such file' }));
 }
 
-function timesOf(...argv: readonly string[]): readonly [number, number, boolean] {
-	const loaded = load(...argv);
-	assert.equal(loaded.kind, 'serve', JSON.stringify(loaded));
-	const { heartbeatInterval, electionTimeout, tuning } = (loaded as Extract<Loaded, { kind: 'serve' }>).config;
+function loadFile(text: string): Loaded {
+	return loadConfig(['--config-file=f.yml'], {}, () => ({ ok: true, text }));
+}
+
+function configured(loaded: Loaded): Configured {
+	assert.ok(loaded.kind === 'serve', JSON.stringify(loaded));
+	return loaded;
+}
+
+function timingOf(loaded: Loaded): readonly [number, number, boolean] {
+	const { heartbeatInterval, electionTimeout, tuning } = configured(loaded).config;
 	return [heartbeatInterval, electionTimeout, tuning === 'auto'];
+}
+
+function timesOf(...argv: readonly string[]): readonly [number, number, boolean] {
+	return timingOf(load(...argv));
 }
 
 function lineOf(loaded: Loaded): string {
 	assert.equal(loaded.kind, 'error', JSON.stringify(loaded));
 	return (loaded as Extract<Loaded, { kind: 'error' }>).line;
 }
+
+const TIMINGS = [[], ['--tuning=off'], ['--tuning=wan'], ['--election-timeout=1000'], ['--heartbeat-interval=50'], ['--tuning=auto', '--election-timeout=3000']];
+
+test('config: tuning: the default is auto', () => {
+	assert.deepEqual(timesOf(), [100, 1_000, true]);
+});
+
+test('config: tuning: a timeout from a flag, a variable or a file turns the default off', () => {
+	assert.deepEqual(timesOf('--election-timeout=1000'), [100, 1_000, false]);
+	assert.deepEqual(timingOf(loadConfig([], { ETCD_HEARTBEAT_INTERVAL: '50' }, () => ({ ok: false, problem: 'none' }))), [50, 1_000, false]);
+	assert.deepEqual(timingOf(loadFile('election-timeout: 2000')), [100, 2_000, false]);
+});
+
+test('config: tuning: a copy of the sample file behaves like no file', () => {
+	assert.deepEqual(timingOf(loadFile(sampleText())), [100, 1_000, true]);
+	assert.deepEqual(timingOf(loadFile(sampleText().replace('# election-timeout: 1000', 'election-timeout: 2000'))), [100, 2_000, false]);
+});
+
+test('config: tuning: the output of config check has the same timing when it is used as a file', () => {
+	for (const flags of TIMINGS) {
+		assert.deepEqual(timingOf(loadFile(effectiveText(configured(load(...flags))))), timesOf(...flags), flags.join(' '));
+	}
+});
+
+test('config: tuning: the startup log shows the value in effect', () => {
+	assert.equal(effectiveFields(configured(load('--election-timeout=2000')))['tuning'], 'off');
+});
+
+test('config: tuning: a joining member inherits the timing of the cluster', () => {
+	for (const flags of TIMINGS) {
+		const inherited = Object.entries(clusterWideOptions(configured(load(...flags)).config)).map(([name, text]) => `--${name}=${text}`);
+		assert.deepEqual(timesOf(...inherited), timesOf(...flags), flags.join(' '));
+	}
+});
 
 test('config: tuning: each preset sets its timeouts', () => {
 	assert.deepEqual(timesOf('--tuning=off'), [100, 1_000, false]);

@@ -26,3 +26,15 @@ test('cli: config check: options from a join token apply unless they are set loc
 test('cli: config check: defaults that a join token has replaced cause no warning', () => {
 	assert.doesNotMatch(check('--cert-file=a.crt', '--key-file=a.key'), /^# /m);
 });
+
+for (const [what, inherited, tuning] of [
+	['the defaults of 0.9.0', { tuning: 'off', 'heartbeat-interval': '100', 'election-timeout': '1000' }, 'auto'],
+	['a longer timeout', { tuning: 'off', 'heartbeat-interval': '100', 'election-timeout': '2000' }, 'off'],
+	['--tuning=off', { tuning: 'off' }, 'off'],
+] as const) {
+	test(`cli: config check: a member that has inherited ${what} has --tuning=${tuning}`, () => {
+		const joined = makeTempDirectory('joined');
+		writeJoined(joined, { options: inherited }, null);
+		assert.match(check('--data-dir', joined), new RegExp(`^tuning: "${tuning}"`, 'm'));
+	});
+}

@@ -6,11 +6,13 @@ import { heartbeat, LoneMember } from '../../../paper/lone-member.ts';
 
 const TUNES = { electionTicks: 100, heartbeatTicks: 10, preVote: true, tuning: { electionTicksMin: 15, electionTicksMax: 500 } };
 const LEADER = 2;
+const OTHER = 3;
 
-/** A follower whose randomized election timeout is always the minimum. */
+/** A follower whose randomized election timeout is always the minimum, and whose leader uses automatic tuning. */
 function follower(config: object = TUNES): LoneMember {
 	const member = new LoneMember({ config });
 	member.receive(LEADER, 1, heartbeat(1));
+	member.receive(LEADER, 1, { kind: 'timing_request', stamp: 0 });
 	return member;
 }
 
@@ -57,16 +59,26 @@ test('raft: tuning: a member reports its longest heartbeat gap to the leader', (
 	assert.ok(message.kind === 'timing_reply' && message.silence === 40 && message.electionTicks === 100, JSON.stringify(message));
 });
 
-test('raft: tuning: a failed campaign doubles the timeout, and a new leader resets it', () => {
+test('raft: tuning: each failed campaign doubles the timeout, up to the configured one', () => {
 	const member = follower();
-	member.tick(101);
-	assert.equal(member.core.timing.electionTicks, 100);
-	member.tick(101);
-	assert.equal(member.core.timing.electionTicks, 200);
-	member.tick(2_000);
-	assert.equal(member.core.timing.electionTicks, 500);
-	member.receive(LEADER, 2, heartbeat(1));
-	assert.equal(member.core.timing.electionTicks, 100);
+	member.step({ kind: 'tuned', electionTicks: 15 });
+	const timeouts = [15, 15, 30, 60, 2_000].map((ticks) => {
+		member.tick(ticks);
+		return member.core.timing.electionTicks;
+	});
+	assert.deepEqual(timeouts, [15, 30, 60, 100, 100]);
+});
+
+test('raft: tuning: a follower uses the tuned timeout only once its leader has sent a probe', () => {
+	for (const electionTicks of [15, 500]) {
+		const member = follower();
+		member.step({ kind: 'tuned', electionTicks });
+		member.receive(OTHER, 2, heartbeat(1));
+		member.step({ kind: 'tuned', electionTicks });
+		assert.equal(member.core.timing.electionTicks, 100);
+		member.receive(OTHER, 2, { kind: 'timing_request', stamp: 1 });
+		assert.equal(member.core.timing.electionTicks, electionTicks);
+	}
 });
 
 test('raft: tuning: failover is the same with and without tuning: a failed redial starts a campaign, and a lost connection does not', () => {
@@ -86,7 +98,7 @@ test('raft: tuning: a lost connection does not distort the reported heartbeat ga
 	member.tick(4);
 	member.receive(LEADER, 1, heartbeat(1));
 	member.receive(LEADER, 1, { kind: 'timing_request', stamp: 1 });
-	assert.equal(member.sent('timing_reply')[0]?.message.silence, 4);
+	assert.equal(member.sent('timing_reply').at(-1)?.message.silence, 4);
 });
 
 test('raft: tuning: only a leader proposes a timeout, and only once', () => {

@@ -15,11 +15,17 @@ function follow(member, { leader, term, ticks }) {
 	}
 }
 
+/** Makes FORMER the member's leader, with the shortest timeout. */
+function meet(member) {
+	member.step({ kind: 'tuned', electionTicks: 15 });
+	member.receive(FORMER, 1, heartbeat(1));
+	member.receive(FORMER, 1, { kind: 'timing_request', stamp: 0 });
+}
+
 /** Follows FORMER with the shortest timeout, since this many ticks. */
 function follower(ticks = 2_000) {
 	const member = new LoneMember({ config: CONFIG });
-	member.step({ kind: 'tuned', electionTicks: 15 });
-	member.receive(FORMER, 1, heartbeat(1));
+	meet(member);
 	follow(member, { leader: FORMER, term: 1, ticks });
 	return member;
 }
@@ -72,7 +78,7 @@ test('raft: stalls: a long stall raises the timeout only to the configured one',
 
 test('raft: stalls: the timeout stays raised for 15 minutes, and is back at the minimum after 35', () => {
 	const member = replace(follower(), 80);
-	assert.deepEqual(lead(member, 15 * MINUTE), [60, 100]);
+	assert.deepEqual(lead(member, 15 * MINUTE), [100]);
 	assert.deepEqual(lead(member, 20 * MINUTE), [50, 25, 15]);
 });
 
@@ -100,7 +106,7 @@ test('raft: stalls: a successor reports the stall to the next leader, minutes la
 
 test('raft: stalls: a gap that caused no election is forgotten within seconds', () => {
 	const member = new LoneMember({ config: { ...CONFIG, preVote: true } });
-	member.step({ kind: 'tuned', electionTicks: 15 });
+	meet(member);
 	follow(member, { leader: FORMER, term: 1, ticks: 2_000 });
 	member.tick(25);
 	follow(member, { leader: FORMER, term: 1, ticks: 2_000 });
@@ -133,8 +139,7 @@ test('raft: tuning: a silent follower counts as down only after the configured t
 test('raft: tuning: a learner keeps a silent leader for the configured timeout', () => {
 	const membership = { index: 1, voters: [FORMER, OTHER], votersOutgoing: [], learners: [1], learnersNext: [], autoLeave: false };
 	const member = new LoneMember({ config: CONFIG, membership });
-	member.step({ kind: 'tuned', electionTicks: 15 });
-	member.receive(FORMER, 1, heartbeat(1));
+	meet(member);
 	member.tick(99);
 	assert.equal(member.core.status().leader, FORMER);
 	member.tick();

@@ -55,11 +55,17 @@ class Leader {
 	}
 }
 
-test('raft: tuner: a higher RTT raises the timeout immediately, to five RTTs', () => {
+test('raft: tuner: a higher RTT raises the timeout to five RTTs, within about a second', () => {
+	const leader = new Leader(15);
+	leader.run(110, { rtt: 9 });
+	assert.deepEqual(leader.proposals, [50]);
+});
+
+test("raft: tuner: a new leader's first probes do not count as the RTT on their own", () => {
 	const leader = new Leader();
 	leader.now = 100;
-	leader.receive(A, 49);
-	assert.equal(leader.propose(), 250);
+	leader.receive(A, 90);
+	assert.equal(leader.propose(), null);
 });
 
 test('raft: tuner: the probes that one stall of a voter delays do not count as its RTT', () => {
@@ -71,11 +77,44 @@ test('raft: tuner: the probes that one stall of a voter delays do not count as i
 	assert.equal(leader.propose(), null);
 });
 
-test('raft: tuner: a lasting rise of the RTT counts within two seconds', () => {
+test('raft: tuner: a lasting rise of the RTT lifts the timeout above the configured one, within about two seconds', () => {
 	const leader = new Leader();
 	leader.run(500);
-	leader.run(200, { rtt: 49 });
+	leader.run(210, { rtt: 49 });
 	assert.deepEqual(leader.proposals, [250]);
+});
+
+test('raft: tuner: an RTT that only most probes have does not lift the timeout above the configured one', () => {
+	const leader = new Leader(15);
+	for (let round = 0; round < 10; round++) {
+		leader.run(190, { rtt: 49 });
+		leader.run(10);
+	}
+	assert.deepEqual(leader.proposals, [DEFAULT]);
+});
+
+test('raft: tuner: a lifted timeout returns to the configured one within ten seconds of the RTT, even while a voter is down', () => {
+	const leader = new Leader();
+	leader.run(2_000, { rtt: 79 });
+	leader.run(1_000, { voters: [A] });
+	assert.deepEqual(leader.proposals, [400, DEFAULT]);
+});
+
+test('raft: tuner: a long timeout that an earlier leader has left behind falls to the configured one in one step', () => {
+	const leader = new Leader(500);
+	leader.run(1_000);
+	assert.deepEqual(leader.proposals, [DEFAULT]);
+});
+
+test('raft: tuner: one fsync of 3 s raises the timeout only to the configured one, and for less than two minutes', () => {
+	const leader = new Leader(15);
+	leader.run(2_000);
+	for (let fsync = 10; fsync <= 300; fsync += 10) {
+		leader.receive(A, 0, { fsync });
+		leader.run(10);
+	}
+	leader.run(12_000);
+	assert.deepEqual([Math.max(...leader.proposals), leader.current], [DEFAULT, 15]);
 });
 
 test('raft: tuner: the gaps of a voter that was just silent for a whole timeout still raise it', () => {
@@ -86,11 +125,12 @@ test('raft: tuner: the gaps of a voter that was just silent for a whole timeout 
 	assert.equal(leader.propose(), 50);
 });
 
-test('raft: tuner: one step raises the timeout at most fourfold', () => {
-	const leader = new Leader(20);
-	leader.now = 400;
-	leader.receive(A, 300);
-	assert.equal(leader.propose(), 80);
+test('raft: tuner: the ticks that a paused voter catches up on do not raise the timeout', () => {
+	const leader = new Leader(15);
+	leader.now = 100;
+	leader.tuner.recordSilence(A, null, leader.now);
+	leader.receive(A, 0, { silence: 12, fsync: 10 });
+	assert.equal(leader.propose(), null);
 });
 
 test('raft: tuner: heartbeat gaps and fsync latencies at either end count twice', () => {
@@ -112,16 +152,6 @@ test('raft: tuner: heartbeat gaps and fsync latencies at either end count twice'
 	}
 });
 
-test('raft: tuner: a gap raises the timeout beyond the configured one only if it is itself longer', () => {
-	const proposalAfter = (silence: number): number | null => {
-		const leader = new Leader();
-		leader.now = 100;
-		leader.receive(A, 0, { silence });
-		return leader.propose();
-	};
-	assert.deepEqual([proposalAfter(90), proposalAfter(160)], [null, 200]);
-});
-
 test('raft: tuner: an outage of a voter does not count as latency', () => {
 	const leader = new Leader();
 	leader.now = 100;
@@ -135,7 +165,7 @@ test('raft: tuner: an outage of a voter does not count as latency', () => {
 test('raft: tuner: the latency of a non-voter is ignored', () => {
 	const leader = new Leader();
 	leader.now = 100;
-	leader.receive(4 as Slot, 90);
+	leader.run(500, { voters: [4 as Slot], rtt: 90 });
 	assert.equal(leader.tuner.requiredTicks(VOTERS, leader.now), 0);
 });
 
@@ -159,13 +189,13 @@ test('raft: tuner: the timeout is not lowered by less than a fifth', () => {
 });
 
 test('raft: tuner: an increase doubles the next calm period', () => {
-	const leader = new Leader();
+	const leader = new Leader(15);
 	leader.now = 100;
-	leader.receive(A, 49);
+	leader.receive(A, 0, { silence: 40 });
 	leader.propose();
-	// The first calm period includes the slow reply. The second ends with a decrease.
+	// The first calm period includes the gap. The second ends with a decrease.
 	leader.run(2 * 2_000 - 10);
-	assert.deepEqual(leader.proposals, [250]);
+	assert.deepEqual(leader.proposals, [100]);
 	leader.run(10);
 	assert.equal(leader.proposals.length, 2);
 });
@@ -180,23 +210,21 @@ test('raft: tuner: a voter without automatic tuning makes the configured timeout
 	const leader = new Leader(50);
 	leader.now = 100;
 	leader.receive(A, 0, { electionTicks: 0 });
-	assert.equal(leader.propose(), 125);
+	assert.equal(leader.propose(), DEFAULT);
 });
 
 test('raft: tuner: a leader elected with a longer timeout than the replicated one proposes it', () => {
 	const leader = new Leader(40);
-	leader.current = 160;
-	leader.now = 10;
-	assert.equal(leader.tuner.propose(VOTERS, { current: 160, replicated: 40, now: 10 }), 160);
+	assert.equal(leader.tuner.propose(VOTERS, { current: 80, replicated: 40, now: 10 }), 80);
 });
 
 test('raft: tuner: a proposal that was not applied is repeated after a delay', () => {
 	const { tuner } = new Leader();
 	const proposeAt = (now: number): number | null => {
-		tuner.onReport(A, { ...QUICK, stamp: now - 49 }, now);
-		return tuner.propose(VOTERS, { current: DEFAULT, replicated: null, now });
+		tuner.onReport(A, { ...QUICK, silence: 20, stamp: now }, now);
+		return tuner.propose(VOTERS, { current: 15, replicated: 15, now });
 	};
-	assert.deepEqual([proposeAt(100), proposeAt(110), proposeAt(190), proposeAt(200)], [250, null, null, 250]);
+	assert.deepEqual([proposeAt(100), proposeAt(110), proposeAt(190), proposeAt(200)], [50, null, null, 50]);
 });
 
 test('raft: tuner: the heartbeat rate follows the shortest timeout among the voters and the pending proposal', () => {
@@ -215,36 +243,36 @@ test('raft: tuner: the heartbeat rate follows the shortest timeout among the vot
 	assert.deepEqual([proposal, leader.tuner.shortestInEffect(DEFAULT, leader.now)], [50, 50]);
 });
 
-test('raft: tuner: for any reports, proposals stay within the bounds, and each step is at most 4x up or 2x down', () => {
+test('raft: tuner: for any gaps, fsyncs and delayed probes, proposals stay between the minimum and the configured timeout', () => {
 	const report = fc.record({
 		voter: fc.constantFrom(...VOTERS),
-		trip: fc.nat(2_000),
+		rtt: fc.nat(2_000),
 		silence: fc.nat(2_000),
-		flush: fc.nat(2_000),
-		wait: fc.nat(1_500),
+		fsync: fc.nat(2_000),
+		wait: fc.integer({ min: 10, max: 1_500 }),
 	});
 	fc.assert(
-		fc.property(fc.array(report, { maxLength: 30 }), fc.integer({ min: 15, max: 500 }), (reports, first) => {
+		fc.property(fc.array(report, { maxLength: 30 }), fc.integer({ min: 15, max: DEFAULT }), (reports, first) => {
 			const leader = new Leader(first);
-			for (const { voter, trip: rtt, silence, flush: fsync, wait } of reports) {
+			for (const { voter, rtt, silence, fsync, wait } of reports) {
 				leader.run(wait);
-				const before = leader.current;
 				leader.receive(voter, rtt, { silence, fsync });
-				const proposal = leader.propose() ?? before;
-				assert.ok(proposal >= 15 && proposal <= 500 && proposal <= 4 * before && proposal >= Math.floor(before / 2), `${before} -> ${proposal}`);
+				leader.tuner.recordOwnFsync(fsync, leader.now);
+				leader.tuner.recordOwnGap(silence, leader.now);
+				leader.propose();
 			}
 			for (const [i, proposal] of leader.proposals.entries()) {
 				const before = leader.proposals[i - 1] ?? first;
-				assert.ok(Number.isInteger(proposal) && proposal <= 4 * before && proposal >= Math.floor(before / 2), `${before} -> ${proposal}`);
+				assert.ok(Number.isInteger(proposal) && proposal >= Math.max(15, before / 2) && proposal <= DEFAULT, `${before} -> ${proposal}`);
 			}
 		}),
 		{ numRuns: 60 },
 	);
 });
 
-test('raft: timing: ten heartbeats to an election, of at least two ticks each', () => {
+test('raft: timing: ten heartbeats to an election, of at least two ticks each and at most the configured interval', () => {
 	assert.deepEqual(
-		[15, 50, 500].map((ticks) => tunedTiming(ticks).heartbeatTicks),
-		[2, 5, 50],
+		[15, 50, 500].map((ticks) => tunedTiming(ticks, { electionTicks: DEFAULT, heartbeatTicks: 10 }).heartbeatTicks),
+		[2, 5, 10],
 	);
 });
