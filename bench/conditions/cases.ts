@@ -48,8 +48,8 @@ export const CASES = {
 	'thin-snapshot': thin('snapshot'),
 	'thin-entries-tls-lan': withTlsAndLan(thin('entries')),
 	'thin-snapshot-tls-lan': withTlsAndLan(thin('snapshot')),
-	failover: { ...NETWORK, systems: ['etcd', ...RELEASES], prepare: warmKeys(1), steps: { cut: CUT, kill: onLinks(NEARBY, leaderFails(KILL)) } },
-	'lost-machine': { ...NETWORK, systems: COMPARED, flags: ['--tuning=auto'], prepare: warmKeys(1), steps: { auto: CUT } },
+	failover: { ...NETWORK, systems: ['etcd', ...RELEASES], prepare: warmKeys(1), steps: { kill: onLinks(NEARBY, leaderFails(KILL)) } },
+	'lost-machine': { ...NETWORK, systems: COMPARED, prepare: warmKeys(1), steps: { auto: CUT } },
 	partition: { ...NETWORK, systems: RELEASES, isConcurrent: true, steps: { heal: healPartition } },
 	distance: {
 		...NETWORK,

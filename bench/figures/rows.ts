@@ -70,12 +70,11 @@ export const SECTIONS: readonly Section[] = [
 		title: 'Failover',
 		rows: [
 			{ step: 'failover/kill', conditions: "Three members, 2 ms RTT, the leader's process is killed", figures: ['longestGap'] },
-			{ step: 'failover/cut', conditions: 'The same, but the leader is cut off', figures: ['longestGap'] },
 			{
 				step: 'lost-machine/auto',
-				conditions: 'The same, and quorate has `--tuning auto`',
+				conditions: 'The same, but the leader is cut off',
 				figures: ['longestGap'],
-				headline: ['longestGap', "Pause of writes when the leader's machine is lost, with `--tuning auto`"],
+				headline: ['longestGap', "Pause of writes when the leader's machine is lost"],
 			},
 		],
 	},

@@ -6,6 +6,7 @@ import { integer, parseOptions, QUORATE_FLAGS, RANDOM_SEED, SET_UP, someOf, text
 import { Progress } from '../harness/progress.ts';
 import { resultPath, setUp } from '../harness/report.ts';
 import { DISK_CASES } from './disks.ts';
+import { DISTURBED_CASES } from './disturbed.ts';
 import { type Report, rounded } from './evaluate.ts';
 import { FAILOVER_CASES } from './failover.ts';
 import { FLAKY_CASE } from './flaky-links.ts';
@@ -20,7 +21,7 @@ interface Result extends Report {
 }
 
 const STALL_SAMPLE_MS = 50;
-const CASES: readonly Case[] = [...FAILOVER_CASES, FLAKY_CASE, ...NOISE_CASES, ...DISK_CASES, ...PLACEMENT_CASES, REPLICA_CASE];
+const CASES: readonly Case[] = [...FAILOVER_CASES, ...DISTURBED_CASES, FLAKY_CASE, ...NOISE_CASES, ...DISK_CASES, ...PLACEMENT_CASES, REPLICA_CASE];
 
 const USAGE = `leadership [options]     etcd runs only in the cases that apply to it
 ${CASES.map(({ name, about, seconds }) => `      ${name.padEnd(19)}${about}${seconds === undefined ? '' : ` (${seconds} s)`}`).join('\n')}`;
@@ -29,7 +30,7 @@ const OPTIONS = {
 	cases: someOf(CASES.map(({ name }) => name)),
 	systems: someOf(SYSTEMS),
 	together: toggle('run the systems of each case at the same time'),
-	kills: integer(50, 1, 'faults in kill, pause and cut; frozen-disk uses at most 3, and replica at most 5'),
+	kills: integer(50, 1, 'faults in kill, pause, cut and the after- cases; frozen-disk uses at most 3, and replica at most 5'),
 	duration: integer(null, 5, 'replaces the seconds shown above; in sites it is the time at each site, and in frozen-disk that of each freeze'),
 	rtt: integer(0, 0, 'milliseconds between the members in kill, pause and cut'),
 	flags: QUORATE_FLAGS,

@@ -30,7 +30,7 @@ export const KILL: Fault = {
 };
 
 /** A paused or cut-off leader returns only after the requests in flight have ended. Otherwise its return could rescue them. */
-const PAUSE: Fault = {
+export const PAUSE: Fault = {
 	begin: (_, leader) => leader.pause(),
 	end: async (trial, leader) => {
 		await Promise.all([trial.drain(), hold(LOST_SECONDS)]);
@@ -64,7 +64,7 @@ function measure(context: Context, fault: Fault, layout = { hasProxies: context.
 	return withTrial(context, { ...layout, members: 3 }, async (trial) => {
 		await trial.cluster.shape({ roundTrip: context.rtt });
 		await loadFollowers(trial, mixedLoad);
-		const warmUpSeconds = await secondsOf(() => trial.untilTuned(context));
+		const warmUpSeconds = await secondsOf(() => trial.untilTuned());
 		const firstTimeout = await trial.electionTimeout();
 		const failovers: Failover[] = [];
 		for (let round = 0; round < context.kills; round++) {

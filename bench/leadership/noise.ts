@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { must } from '../../src/base/assert.ts';
 import { type Command, Driver, type DriverResult } from '../../test/support/loads/driver.ts';
 import { median } from '../../test/support/median.ts';
+import type { Shape } from '../../test/support/network/packet-network.ts';
 import { limitProcess } from '../../test/support/processes/cpu-limits.ts';
 import { SLOW } from '../disk/mix.ts';
 import type { BenchCluster, Layout } from '../harness/cluster.ts';
@@ -36,6 +37,7 @@ const ELECTIONS_MAX = 3;
 /** In rising order at first, so that each stall is longer than any that the cluster has seen. */
 const STALL_SECONDS = [0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.8, 0.4, 0.8];
 const SAMPLE_EVERY_SECONDS = 10;
+export const LOSSY: Shape = { roundTrip: 2, loss: 0.05 };
 
 const NOISES: Readonly<Record<string, Noise>> = {
 	loss: { about: 'links with 2 ms RTT lose 5 % of their packets (needs root)', layout: { hasPackets: true }, begin: losePackets },
@@ -71,11 +73,11 @@ export const NOISE_CASES: readonly Case[] = Object.entries(NOISES).map(([name, n
 }));
 
 function losePackets({ network }: BenchCluster): Promise<void> {
-	return must(network, 'a packet network').shape({ roundTrip: 2, loss: 0.05 });
+	return must(network, 'a packet network').shape(LOSSY);
 }
 
 /** Restores Linux's default, which members cannot lower on a kernel before 6.15. */
-function slowDownRetransmissions({ network }: BenchCluster): void {
+export function slowDownRetransmissions({ network }: BenchCluster): void {
 	for (const { address, enter } of must(network, 'a packet network').hosts) {
 		const [command, namespace] = enter;
 		execFileSync(command, [namespace, 'ip', 'route', 'replace', address.replace(/\d+$/, '0/24'), 'dev', 'peers', 'rto_min', '200ms']);
@@ -105,7 +107,7 @@ function measure(context: Context, noise: Noise): Promise<Evaluate> {
 			}
 			const rates = [['put', 40] as const, ['get', 15] as const, ['renew', 5] as const];
 			await trial.send(...rates.map(([kind, rate]) => ({ kind, rate, members, requiresLeader: true })));
-			await trial.untilTuned(context);
+			await trial.untilTuned();
 			const observed = await observe(trial, { context, noise, mixer });
 			const recording = await trial.finish();
 			return () => evaluate(recording, observed);

@@ -54,9 +54,7 @@ async function leaderSite({ cluster }: Trial): Promise<string> {
 
 async function moveLeaderTo(trial: Trial, site: Site): Promise<void> {
 	if ((await leaderSite(trial)) !== site) {
-		const { memberId } = await trial.cluster.member(SITE_OF_MEMBER.indexOf(site)).client.status();
-		await trial.post('maintenance/transfer-leadership', { targetID: `${BigInt(`0x${memberId}`)}` });
-		await eventually(async () => (await leaderSite(trial)) === site, { what: `a leader at site ${site}` });
+		await trial.moveLeaderTo(trial.cluster.member(SITE_OF_MEMBER.indexOf(site)));
 	}
 }
 

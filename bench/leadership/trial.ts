@@ -93,9 +93,10 @@ export class Trial {
 		return options.system === 'etcd' ? Number.NaN : 1_000 * figure(await fetchMetrics(clientUrl), 'quorate_tuning_election_timeout_seconds');
 	}
 
-	/** With --tuning=auto, a new cluster starts with the default timeout, and lowers it in steps. A busy machine may never reach the shortest one. */
-	async untilTuned({ system, flags }: Readonly<Record<'system' | 'flags', string>>): Promise<void> {
-		const secondsMax = system !== 'etcd' && /--tuning[= ]auto/.test(flags) ? TUNING_SECONDS_MAX : 0;
+	/** With automatic tuning, a new cluster lowers its timeout in steps. A busy machine may never reach the shortest one. */
+	async untilTuned(): Promise<void> {
+		const isTuned = this.cluster.members.every(({ log }) => readFileSync(log, 'utf8').includes('"tuning":"auto"'));
+		const secondsMax = isTuned ? TUNING_SECONDS_MAX : 0;
 		for (let second = 0; second < secondsMax && (await this.electionTimeout()) > TUNED_ELECTION_MILLISECONDS_MIN; second++) {
 			await hold(1);
 		}
@@ -116,6 +117,14 @@ export class Trial {
 	/** Sends a request to the leader's JSON gateway. Retries, because a cluster may refuse such requests right after its start. */
 	async post(path: string, body: object): Promise<void> {
 		await eventually(async () => (await this.cluster.leader()).call<object>(path, body), { what: path, everyMs: 500 });
+	}
+
+	async moveLeaderTo(member: BenchMember): Promise<void> {
+		if ((await this.cluster.leader()) !== member) {
+			const { memberId } = await member.client.status();
+			await this.post('maintenance/transfer-leadership', { targetID: `${BigInt(`0x${memberId}`)}` });
+			await eventually(async () => (await this.cluster.leader()) === member, { what: `${member.name} to lead` });
+		}
 	}
 
 	/** Returns the leadership transfers that the members have logged, as "FROM to TO: REASON". */

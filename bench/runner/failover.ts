@@ -11,12 +11,12 @@ const PUTS_PER_SECOND = 200;
 const TIMEOUT_SECONDS = 3;
 
 export function leaderFails(fault: Fault): Step {
-	return async ({ name, cluster, member, options }) => {
+	return async ({ cluster, options }) => {
 		// A load generator makes only one recording.
 		const driver = new Driver(options.seed ?? 1, null);
 		try {
 			const trial = new Trial({ cluster, driver }, TIMEOUT_SECONDS);
-			await trial.untilTuned({ system: name, flags: (member.options.flags ?? []).join(' ') });
+			await trial.untilTuned();
 			const failover = await failOver(trial, fault, (members) => [{ kind: 'put', members, rate: PUTS_PER_SECOND }]);
 			const { operations } = await trial.finish();
 			await Promise.all(cluster.members.map((each) => each.untilHealthy()));
