@@ -121,7 +121,7 @@ function startMembers(pki: TestPki, { flags, wrap }: ClusterOptions): Promise<{ 
 		const security = securityFlags(await pki.issue('member'), pki.ca);
 		const members = all.map((each, i) => {
 			const own = { ...flags, ...security, 'listen-client-urls': `${each.clientUrl},${secureUrls[i]}` };
-			return new Member(clusterSpec(each, { flags: own, wrap }, formatInitialCluster(all)), each);
+			return new Member(clusterSpec(each, { flags: own, wrap, hasDefaultTimeouts: true }, formatInitialCluster(all)), each);
 		});
 		const cluster = new Cluster(members, {}, directory);
 		await cluster.startAll().catch(async (error) => {

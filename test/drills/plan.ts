@@ -9,7 +9,7 @@ import type { Server } from './site/server.ts';
 export interface Shape {
 	readonly members: number;
 	readonly placement: string;
-	/** If false, the members run without the manual's `--tuning auto`. */
+	/** If false, the members run with `--tuning off`. */
 	readonly isTuned: boolean;
 	/** Mutual TLS on both ports, and authentication. */
 	readonly isSecure: boolean;

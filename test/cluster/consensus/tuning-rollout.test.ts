@@ -1,4 +1,7 @@
-/** Changes a running cluster to --tuning=auto and back, one member at a time, while clients use the other members. */
+/**
+ * Rolls a cluster with default options from the last release, which has tuning off, to this build and back. Clients use the other members meanwhile.
+ * The way back starts from the tuned timeout.
+ */
 // Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -6,6 +9,7 @@ import { fetchMetrics, figure } from '../../support/clients/metrics-text.ts';
 import { eventually } from '../../support/eventually.ts';
 import { isFullForm } from '../../support/full-form.ts';
 import { withCluster } from '../../support/members/cluster.ts';
+import { Installations, LAST_RELEASE } from '../../support/members/releases.ts';
 import { underLoad } from './follower-load.ts';
 
 /** Stalls on a busy machine rightly keep the timeout long. Only the full run waits for the shortest one. */
@@ -21,29 +25,29 @@ async function termOf(cluster) {
 }
 
 /** Restarts the followers and then the leader. Returns the number of elections, of which the leader's transfer is one. */
-async function restartEach(cluster, flags) {
+async function switchEach(cluster, installations, release) {
 	const [leader, term] = [await cluster.leader(), await termOf(cluster)];
 	for (const member of [...cluster.members.filter((each) => each !== leader), leader]) {
 		const others = cluster.members.filter((each) => each !== member).map(({ clientUrl }) => ({ endpoint: clientUrl, tls: null, headers: {} }));
 		await underLoad(others, async () => {
-			await member.stop();
-			member.launch(flags);
+			await installations.switchTo(member, release);
 			await eventually(() => member.client.range('any'), { what: `${member.name} to serve`, withinMs: 60_000 });
 		});
 	}
 	return (await termOf(cluster)) - term;
 }
 
-test('cluster: tuning: a rolling change to auto and back fails no request', { timeout: 600_000 }, () =>
-	withCluster(3, { flags: { 'election-timeout': '1000' } }, async (cluster) => {
-		const toAuto = await restartEach(cluster, ['--tuning=auto']);
+test('cluster: tuning: a rolling upgrade turns it on, a downgrade turns it off, and neither fails a request', { timeout: 600_000 }, async () => {
+	const installations = await Installations.of({ m1: LAST_RELEASE, m2: LAST_RELEASE, m3: LAST_RELEASE });
+	await withCluster(3, { hasDefaultTimeouts: true, wrap: installations.wrap }, async (cluster) => {
+		const forward = await switchEach(cluster, installations, 'current');
 		const isTuned = async () => {
 			const timeouts = new Set(await timeoutsOf(cluster));
 			return timeouts.size === 1 && [...timeouts].every((seconds) => seconds !== 1 && seconds <= TUNED_SECONDS_MAX);
 		};
 		await eventually(isTuned, { what: 'the members to agree on a tuned timeout', withinMs: SETTLE_MS, everyMs: 500 });
-		const back = await restartEach(cluster, []);
-		console.log(`figure: elections, including one transfer each: ${toAuto} on the way to auto, and ${back} on the way back`);
+		const back = await switchEach(cluster, installations, LAST_RELEASE);
+		console.log(`figure: elections, including one transfer each: ${forward} in the upgrade, and ${back} in the downgrade`);
 		assert.deepEqual(await timeoutsOf(cluster), [1, 1, 1]);
-	}),
-);
+	});
+});

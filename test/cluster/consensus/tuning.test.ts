@@ -1,5 +1,5 @@
 /**
- * Tests --tuning=auto. Over links with an RTT of 80 ms, members raise an election timeout that is too short. On localhost, they all settle on the
+ * Tests automatic tuning. Over links with an RTT of 80 ms, members raise an election timeout that is too short. On localhost, they all settle on the
  * same shorter timeout without an election, and a restarted member reads it from its store. The full run (`npm run prove -- tuning-calm`) then
  * watches for elections for 10 minutes.
  */

@@ -6,8 +6,6 @@ import { commandsOf, page } from './manual.ts';
 import { Service } from './service.ts';
 import type { Site } from './site.ts';
 
-const TUNING = ' --tuning auto';
-
 export class Server {
 	readonly machine: Machine;
 	readonly service: Service;
@@ -50,14 +48,16 @@ export class Server {
 		const [printed] = commandsOf(page('cluster.md').block(isSecure ? '--peer-cert-file' : '--name m1'));
 		const founder = this.adapt(printed).replace(/--initial-cluster \S+/, this.clusterFlags);
 		if (this.program === 'etcd') {
-			return founder.replace('quorate', 'etcd').replace(TUNING, '');
+			return founder.replace('quorate', 'etcd');
 		}
 		const [backups] = /--backup-target.*/.exec(page('backups.md').block('--backup-log-interval'));
 		return [
 			this.joinCommand === null ? founder : `${this.joinCommand} --data-dir ${this.dataDir}`,
 			`--placement ${placement} --quota-backend-bytes ${this.#site.quotaBytes}`,
-			...(this.#site.shape.hasBackups ? [backups.replace('10s', '1s')] : []),
 			// 0.9.0 has another default, and `doctor` reports the difference.
+			`--tuning ${this.#site.shape.isTuned ? 'auto' : 'off'}`,
+			...(this.#site.shape.hasBackups ? [backups.replace('10s', '1s')] : []),
+			// The same holds for this option.
 			...(isSecure || this.release !== 'current' ? ['--v2-anonymous-access=false'] : []),
 			...(this.walDir === null ? [] : [`--wal-dir ${this.walDir}`]),
 		].join(' ');
@@ -66,7 +66,6 @@ export class Server {
 	/** Fills this member's name, addresses and paths, and the current member list, into a command that is printed for m1. */
 	adapt(printed: string): string {
 		return printed
-			.replace(TUNING, this.#site.shape.isTuned ? TUNING : '')
 			.replaceAll(/https?:\/\/10\.0\.0\.1:/g, `${this.#site.scheme}://${this.machine.network.address}:`)
 			.replace(/--initial-cluster \S+/, this.#site.clusterFlag)
 			.replace(/(?<=--initial-advertise-peer-urls )\S+/, (own) => this.foreignPeerUrl ?? own)

@@ -30,6 +30,7 @@ const HERE = fileURLToPath(new URL('.', import.meta.url));
 const PROGRAM = fileURLToPath(new URL('../../../.prove/robustness', import.meta.url));
 const BUILD_MS = 15 * 60_000;
 const FLAGS = {
+	tuning: 'auto',
 	'election-timeout': '1000',
 	'snapshot-count': '200',
 	'snapshot-catchup-entries': '200',

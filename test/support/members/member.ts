@@ -12,6 +12,8 @@ import { NotReadyError, ServerProcess, type ServerSpec } from '../processes/serv
 import { flagsFromEnvironment } from './flags-from-environment.ts';
 
 export interface MemberOptions {
+	/** Leaves out LOCAL_TIMEOUTS, which turn off automatic tuning. */
+	readonly hasDefaultTimeouts?: boolean;
 	/** Default: m1. */
 	readonly name?: string;
 	/** Flags that add to or override the defaults, without the leading dashes. */
@@ -106,7 +108,8 @@ export function clusterSpec(addresses: MemberAddresses, options: MemberOptions, 
 	if (process.env['QUORATE_TEST_SERVER'] === 'etcd') {
 		return etcdSpec(addresses, { ...options, flags: { ...LOCAL_TIMEOUTS, ...options.flags } }, initialCluster);
 	}
-	return quorateSpec(addresses, { ...options, flags: { ...LOCAL_TIMEOUTS, ...flagsFromEnvironment(), ...options.flags } }, initialCluster);
+	const timeouts = options.hasDefaultTimeouts === true ? {} : LOCAL_TIMEOUTS;
+	return quorateSpec(addresses, { ...options, flags: { ...timeouts, ...flagsFromEnvironment(), ...options.flags } }, initialCluster);
 }
 
 export function etcdSpec(addresses: MemberAddresses, options: MemberOptions, initialCluster: string): ServerSpec {

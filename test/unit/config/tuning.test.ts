@@ -34,7 +34,14 @@ function lineOf(loaded: Loaded): string {
 	return (loaded as Extract<Loaded, { kind: 'error' }>).line;
 }
 
-const TIMINGS = [[], ['--tuning=off'], ['--tuning=wan'], ['--election-timeout=1000'], ['--heartbeat-interval=50'], ['--tuning=auto', '--election-timeout=3000']];
+const TIMINGS = [
+	[],
+	['--tuning=off'],
+	['--tuning=wan'],
+	['--election-timeout=1000'],
+	['--heartbeat-interval=50'],
+	['--tuning=auto', '--election-timeout=3000'],
+];
 
 test('config: tuning: the default is auto', () => {
 	assert.deepEqual(timesOf(), [100, 1_000, true]);

@@ -158,17 +158,6 @@ test('upgrade: cluster: members whose client URLs serve only gRPC are checked at
 	assert.deepEqual(unseen, []);
 });
 
-for (const [what, changes, expected] of [
-	['the default timeouts', { options: { tuning: 'off', 'election-timeout': '1s' } }, true],
-	['--tuning=auto', { options: { tuning: 'auto', 'election-timeout': '1s' } }, false],
-	["the operator's own timeout", { options: { tuning: 'off', 'election-timeout': '5s' } }, false],
-]) {
-	test(`doctor: cluster: with ${what}, --tuning auto is ${expected ? '' : 'not '}suggested, and the exit code is 0`, async () => {
-		const diagnosis = await examineCluster(portsOf(changes));
-		assert.deepEqual([(diagnosis.notices ?? []).some(({ name }) => name === 'slowFailover'), exitCodeOf(diagnosis)], [expected, 0]);
-	});
-}
-
 test('doctor: cluster: a disk is too slow for a short election timeout only if that timeout is fixed', async () => {
 	const state = { electionMs: 150, metrics: fsyncs(0.128) };
 	const findingsWith = async (tuning) => (await examineCluster(portsOf({ state, options: { tuning } }))).findings.map(({ name }) => name);
