@@ -121,12 +121,12 @@ max-learners: 1
 
 # ---- Raft and its log ----
 
-# Interval between the leader's heartbeats. From 1 to 10000 ms.
-heartbeat-interval: 100
+# Interval between the leader's heartbeats. Setting it changes the default of --tuning to off. From 1 to 10000 ms.
+# heartbeat-interval: 100
 
 # Time without contact from a leader after which a member starts an election. Must be at least 5 heartbeat intervals.
-# From 5 to 50000 ms.
-election-timeout: 1000
+# Setting it changes the default of --tuning to off. From 5 to 50000 ms.
+# election-timeout: 1000
 
 # At startup, treat most of the first election timeout as already elapsed.
 initial-election-tick-advance: true
@@ -474,10 +474,11 @@ dashboard-writes: false
 
 # ---- Timeouts and leadership (quorate only) ----
 
-# Preset for the heartbeat interval and election timeout: lan (50 and 500 ms), cloud (150 and 1500 ms) or wan (300 and
-# 3000 ms). With auto, the leader measures its RTTs and all members adjust their timeouts together. Must be the same on
-# every member. One of off, lan, wan, cloud, auto.
-tuning: "off"
+# With auto, the members shorten the heartbeat interval and the election timeout as far as their links and disks allow.
+# The default is off if --heartbeat-interval or --election-timeout is set. The presets fix both: lan (50 and 500 ms),
+# cloud (150 and 1500 ms) or wan (300 and 3000 ms). Use the same value on every member. One of off, lan, wan, cloud,
+# auto.
+# tuning: "auto"
 
 # Leadership moves to the healthy, caught-up voter with the highest priority. A member with priority 0 leads only if no
 # other member can. From 0 to 100 points.

@@ -5,7 +5,6 @@
 
 import { showDuration } from '../../base/duration.ts';
 import type { Config } from '../../config/config.ts';
-import { RAFT_OPTIONS } from '../../config/options/raft.ts';
 import { ANY } from '../../config/settings/access.ts';
 import { isSecured } from '../../config/settings/tls.ts';
 
@@ -106,11 +105,6 @@ export function comparedOptions(config: Config): Readonly<Record<string, string>
 			return text === null ? [] : [[name, text]];
 		}),
 	);
-}
-
-/** True if a member with these compared options runs with the default election timeout, and without tuning. */
-export function hasDefaultTimeouts(options: Readonly<Record<string, string>> | undefined): boolean {
-	return options?.['tuning'] === 'off' && options['election-timeout'] === showDuration(RAFT_OPTIONS['election-timeout'].default);
 }
 
 /** Returns null for an option that this version does not know. */

@@ -5,7 +5,7 @@ import { quantileMs, type Scrape, totalOf } from '../../../base/text/metric-line
 import { showMs } from '../../../base/text/quantities.ts';
 import { RAFT_OPTIONS } from '../../../config/options/raft.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { effectOfMismatch, hasDefaultTimeouts } from '../../../services/member-facts/compared-options.ts';
+import { effectOfMismatch } from '../../../services/member-facts/compared-options.ts';
 import type { MemberFacts } from '../../../services/member-facts/facts.ts';
 import { describeGroups, groupsOf } from '../../../status/groups.ts';
 import { titleOf } from '../../../status/member-title.ts';
@@ -43,25 +43,6 @@ export function uncheckedStatus(member: MemberRow): Checked {
 		return notChecked(where, 'its version, health and latencies were not checked, because it sent no status report');
 	}
 	return member.state.cpuWaitMs === null ? notChecked(where, 'its operating system does not report whether it is short of CPU') : PASSED;
-}
-
-/** A notice, because the default timeouts are no fault. */
-export function slowFailover(members: readonly MemberRow[], facts: readonly MemberFacts[]): readonly Finding[] {
-	const canFailOver = members.filter(({ learner }) => !learner).length >= 3;
-	const hasDefaults = facts.length === members.length && facts.every(({ options }) => hasDefaultTimeouts(options));
-	if (!canFailOver || !hasDefaults) {
-		return [];
-	}
-	return [
-		{
-			name: 'slowFailover',
-			severity: 'warning',
-			where: '',
-			what: "If the leader's machine is lost, writes pause for one to two seconds",
-			why: 'With --tuning auto on all members, the election timeout follows the network, and is much shorter on a fast one.',
-			remedy: 'set --tuning auto on all members, and restart them one at a time',
-		},
-	];
 }
 
 /** Checks each member's fsync latency since startup. Skips members that already have a slowDisk alert, or that sent no status report. */
