@@ -6,7 +6,7 @@ import { titleIn } from '../../../status/member-title.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { escapeControls } from '../display-bytes.ts';
 import { chartPage } from './chart.ts';
-import { breakdownOf, describeBreakdown, productOf, suggestTuning } from './diagnosis.ts';
+import { breakdownOf, describeBreakdown, productOf } from './diagnosis.ts';
 import { BLIND_HISTORY_BYTES_MAX } from './footprint.ts';
 import { findMembers, leaderOf, type Member, type MemberState, readStates } from './members.ts';
 import { type Options, readOptions } from './options.ts';
@@ -43,10 +43,7 @@ export async function bench(context: Context): Promise<void> {
 	await run.measure(states).finally(() => Promise.all(members.map(({ link }) => link?.session.close())));
 	const ending = interrupt.aborted ? 'it was interrupted' : run.failure;
 	if (run.steps.length > 0) {
-		const result = await resultOf(
-			{ startedAt, members, run, notes: ending === null ? notes : [`The run ended early: ${ending}.`, ...notes] },
-			options,
-		);
+		const result = resultOf({ startedAt, members, run, notes: ending === null ? notes : [`The run ended early: ${ending}.`, ...notes] }, options);
 		const json = JSON.stringify(result, null, 2);
 		out.lines(options.isJson ? [json] : reportLines(result, options.earlier));
 		writeFileSync(`${options.output}.json`, `${json}\n`);
@@ -69,7 +66,7 @@ function quotaNotes(states: readonly MemberState[]): readonly string[] {
 	return states.every(({ quotaBytes }) => quotaBytes === null) ? ['The quota could not be read, so the default quota was assumed.'] : [];
 }
 
-async function resultOf({ startedAt, members, run, notes }: Measured, { prefix, valueBytes, limitMilliseconds }: Options): Promise<Result> {
+function resultOf({ startedAt, members, run, notes }: Measured, { prefix, valueBytes, limitMilliseconds }: Options): Result {
 	const { steps, states } = run;
 	const [before = [], after = []] = states;
 	const [leader, lastLeader] = [leaderOf(before), leaderOf(states.at(-1) ?? [])];
@@ -88,7 +85,6 @@ async function resultOf({ startedAt, members, run, notes }: Measured, { prefix, 
 		...(hasMoved ? [`The leader changed from ${titleIn(listed, leader)} to ${titleIn(listed, lastLeader)} during the run.`] : []),
 		...steps.flatMap((each) => disturbancesOf(each, listed)),
 		...describeBreakdown(breakdown, step),
-		...(await suggestTuning(voters, before)),
 	];
 	return {
 		format: RESULT_FORMAT,
