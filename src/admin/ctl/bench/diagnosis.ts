@@ -3,10 +3,8 @@
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { meanOf, type Samples, samplesOf } from '../../../base/text/metric-lines.ts';
 import { showMs } from '../../../base/text/quantities.ts';
-import { hasDefaultTimeouts } from '../../../services/member-facts/compared-options.ts';
-import { FACTS_PATH, readFacts } from '../../../services/member-facts/facts.ts';
 import { hasFallenBehind } from './load.ts';
-import { type Member, type MemberState, pageAt } from './members.ts';
+import type { Member, MemberState } from './members.ts';
 import { type Breakdown, type Result, rowOf, type Step } from './result.ts';
 import { rounded } from './series.ts';
 
@@ -19,7 +17,6 @@ export interface Evidence {
 }
 
 const FSYNC = 'etcd_disk_wal_fsync_duration_seconds';
-const IDLE_METRIC = 'quorate_thread_idle_seconds_total';
 const RECENT_RTT = 'quorate_peer_recent_round_trip_seconds';
 
 const REMEDIES = {
@@ -98,19 +95,4 @@ export function describeBreakdown(breakdown: Breakdown | null, step: Step | unde
 	const isDistorted = step !== undefined && hasFallenBehind(step);
 	const remedy = isDistorted ? 'These parts are unreliable, because this machine fell behind. Repeat the run from an idle one.' : REMEDIES[largest];
 	return [`${start}, disk ${showMs(disk)}, other ${showMs(other)}.`, remedy];
-}
-
-/**
- * Suggests automatic tuning if a quorate cluster can fail over, and every voter reports the default timeouts. With authentication, only root may read
- * them. etcd is recognized by its lack of IDLE_METRIC.
- */
-export async function suggestTuning(voters: readonly Member[], states: readonly MemberState[]): Promise<readonly string[]> {
-	if (voters.length < 3 || !states.every(({ metrics }) => metrics !== null && samplesOf(metrics, IDLE_METRIC).length > 0)) {
-		return [];
-	}
-	const pages = await Promise.all(voters.map(({ link }) => (link === null ? null : pageAt(link, FACTS_PATH))));
-	const options = pages.map((page) => readFacts(page ?? '')?.options);
-	return options.every(hasDefaultTimeouts)
-		? ['With --tuning auto on all members, a silent leader is replaced sooner: see docs/how-to/sites.md#set-the-timeouts.']
-		: [];
 }
