@@ -171,7 +171,7 @@ async function readState(link: Link): Promise<MemberState> {
 }
 
 /** Returns null if the member does not serve the page in time, or not to this user. */
-export async function pageAt({ session, url }: Link, path: string): Promise<string | null> {
+async function pageAt({ session, url }: Link, path: string): Promise<string | null> {
 	const done = new AbortController();
 	const page = await Promise.race([memberPage(session, url, path), wait(STATE_MILLISECONDS, done.signal)]).catch(() => null);
 	done.abort();
