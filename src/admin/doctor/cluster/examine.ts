@@ -12,16 +12,7 @@ import { isTooOld, judgeVersions } from '../upgrade/rules.ts';
 import { mergeFindings } from './merge-findings.ts';
 import { judgeAlerts, MEMBER_DOWN } from './reachability.ts';
 import { awaitReports, type Reports } from './reports.ts';
-import {
-	alertToFinding,
-	type FactsReport,
-	judgeAddresses,
-	judgeDifferences,
-	judgeFsyncLatency,
-	slowFailover,
-	uncheckedOptions,
-	uncheckedStatus,
-} from './rules.ts';
+import { alertToFinding, type FactsReport, judgeAddresses, judgeDifferences, judgeFsyncLatency, uncheckedOptions, uncheckedStatus } from './rules.ts';
 import { judgeSecurity, uncheckedSecurity } from './security.ts';
 import { withStarvedMembers } from './starved.ts';
 import { compareStores, type Hash, judgeProcesses, separateStoresFinding } from './stores.ts';
@@ -70,7 +61,6 @@ export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
 		checked(judgeAddresses(members)),
 		...members.map(uncheckedStatus),
 		{ ...PASSED, notices: state.notices.map((notice) => alertToFinding(notice, members)) },
-		{ ...PASSED, notices: slowFailover(members, facts) },
 		judgeFsyncLatency(state, samples, facts),
 		...atEndpoints,
 		checked(judgeProcesses(given)),
