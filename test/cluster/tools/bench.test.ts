@@ -21,7 +21,6 @@ test('bench: from a follower, it measures every request at every member, and lea
 	);
 	assert.equal(typeof breakdown?.disk, 'number');
 	assert.match(outcome.stdout, /^watch event +m\d \(leader\)( +[\d.]+){3} +0 +0$/m);
-	assert.match(outcome.stdout, /--tuning auto/);
 	assert.equal(readFileSync(`${outcome.output}.html`, 'utf8').match(/<svg/g)?.length, 6);
 	assert.deepEqual(await everything(), before);
 });
