@@ -76,7 +76,7 @@ export const OPERATIONS: ProveGroup = {
 			release: { minutes: 1, isOptional: true, environment: { CALM_SECONDS: '30' } },
 		},
 		'tuning-rollout': {
-			shows: 'a rolling change to --tuning=auto, and back from its shortest timeout, fails no write, read or lease renewal',
+			shows: 'a rolling upgrade with default options, and the downgrade from the shortest tuned timeout, fails no write, read or lease renewal',
 			files: ['test/cluster/consensus/tuning-rollout.test.ts'],
 			environment: {},
 			inBothPlacements: true,
