@@ -104,6 +104,10 @@ export class RaftCore {
 		return beginWitness(this.#replica, readId);
 	}
 
+	get isOnlyVoter(): boolean {
+		return this.#replica.isOnlyVoter;
+	}
+
 	/** These three are explained in abstention.ts. */
 	get isAbstaining(): boolean {
 		return this.#replica.isAbstaining;

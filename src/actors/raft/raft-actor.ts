@@ -219,6 +219,11 @@ export class RaftActor implements Actor<'raft'> {
 		this.#reportPromised(core);
 	}
 
+	/** The only voter has no election to time. */
+	mayBatchTicks(): boolean {
+		return this.#core?.isOnlyVoter === true;
+	}
+
 	awaitsProgress(): boolean {
 		return this.#isDraining || (this.#core?.awaitsStorage ?? true);
 	}

@@ -376,6 +376,7 @@ export class Host implements Executor {
 		for (const [milliseconds, timer] of this.#timers) {
 			for (let due = timer.takeDue(); due > 0; due--) {
 				this.#tick(milliseconds);
+				timer.setBatched(this.#mailboxes.every(({ tick, actor }) => tick !== milliseconds || actor?.mayBatchTicks?.() === true));
 			}
 		}
 	}

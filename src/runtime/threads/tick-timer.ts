@@ -17,17 +17,31 @@ export class TickTimer {
 	#hasFired = false;
 	/** The time up to which ticks have been delivered or dropped. */
 	#tickedAt = performance.now();
-	readonly #timer: NodeJS.Timeout;
+	readonly #fire: () => void;
+	#timer: NodeJS.Timeout;
+	/** The number of ticks between two wake-ups. */
+	#batchTicks = 1;
 
 	/** Starts the timer. `wake` is called when a tick may be due. */
 	constructor({ tickMilliseconds, heartbeatMilliseconds }: TickOptions, wake: () => void) {
 		this.#milliseconds = tickMilliseconds;
 		this.#ticksMax = Math.ceil(heartbeatMilliseconds / tickMilliseconds);
 		// Defer the tick until sockets and ports have been read. Otherwise, after a stall, a follower could time out with heartbeats still unread.
-		this.#timer = setInterval(() => {
+		this.#fire = () => {
 			this.#hasFired = true;
 			wake();
-		}, tickMilliseconds);
+		};
+		this.#timer = setInterval(this.#fire, tickMilliseconds);
+	}
+
+	/** While ticks are batched, the timer wakes the thread only once per heartbeat interval, which saves CPU time. */
+	setBatched(isBatched: boolean): void {
+		const batchTicks = isBatched ? this.#ticksMax : 1;
+		if (batchTicks !== this.#batchTicks) {
+			this.#batchTicks = batchTicks;
+			clearInterval(this.#timer);
+			this.#timer = setInterval(this.#fire, batchTicks * this.#milliseconds);
+		}
 	}
 
 	/**

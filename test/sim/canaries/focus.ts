@@ -143,7 +143,7 @@ export const FOCUS = {
 		losses: NO_LOSSES,
 		changes: NO_CHANGES,
 	},
-	/** The election timeout changes while a member lags behind. */
+	/** The RTT lifts the election timeout while a member lags behind. */
 	tuningSnapshots: {
 		members: 3,
 		tunes: true,
@@ -152,7 +152,7 @@ export const FOCUS = {
 		snapshotCount: 1,
 		catchUpEntries: 0,
 		checkpointMicroseconds: 100 * MILLISECOND,
-		network: { delayMicroseconds: 5_000, lossPercent: 2, snapshotMicroseconds: 50 * MILLISECOND, snapshotLossPercent: 0 },
+		network: { delayMicroseconds: 50_000, evenMicroseconds: 5_000, lossPercent: 2, snapshotMicroseconds: 50 * MILLISECOND, snapshotLossPercent: 0 },
 		disk: { ...HEALTHY_DISK, spoolFailPercent: 0, installFailPercent: 0 },
 		faults: { ...NO_FAULTS, partition: SECOND },
 		losses: NO_LOSSES,

@@ -33,3 +33,17 @@ test('tick timer: a long pause counts as one heartbeat interval', (t) => {
 test('tick timer: a late long tick does not shorten the next one, or a lease could expire early', (t) => {
 	assert.equal(countedAfter(t, 100, [190, 99]), 100);
 });
+
+test('tick timer: batched ticks wake the thread once per heartbeat interval', (t) => {
+	t.mock.timers.enable({ apis: ['setInterval'] });
+	const wake = t.mock.fn();
+	const timer = new TickTimer({ tickMilliseconds: 10, heartbeatMilliseconds: 100 }, wake);
+	const wakeUps = [true, false].map((isBatched) => {
+		wake.mock.resetCalls();
+		timer.setBatched(isBatched);
+		t.mock.timers.tick(1_000);
+		return wake.mock.callCount();
+	});
+	timer.stop();
+	assert.deepEqual(wakeUps, [10, 100]);
+});
