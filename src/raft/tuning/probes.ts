@@ -18,6 +18,8 @@ import { Tuner } from './tuner.ts';
 
 /** Interval at which the leader probes its followers and reevaluates the timeout. */
 const PROBE_TICKS = 10;
+/** A member that has missed an election first catches up on its ticks and messages. The gaps during this time say nothing about the new leader. */
+const CATCH_UP_TICKS = 100;
 
 /** Called with each timeout that the store has applied. */
 export function onTuned(replica: Replica, electionTicks: number): void {
@@ -50,9 +52,16 @@ export function tickTuning(replica: Replica): void {
 }
 
 /** Records the number of ticks between two consecutive messages from the leader. */
-export function recordHeartbeatGap({ tuning, leader }: Replica, ticks: number): void {
-	tuning?.silence.record(ticks, tuning.now);
-	tuning?.stalls.follow(leader);
+export function recordHeartbeatGap({ tuning, leader, term }: Replica, ticks: number): void {
+	if (tuning === null) {
+		return;
+	}
+	tuning.stalls.follow(leader);
+	if (tuning.following.term !== term) {
+		tuning.following = { term, since: tuning.now };
+	} else if (tuning.now - tuning.following.since >= CATCH_UP_TICKS) {
+		tuning.silence.record(ticks, tuning.now);
+	}
 }
 
 /** Doubles the timeout after a failed campaign, since the links or disks may be too slow for the current one. */

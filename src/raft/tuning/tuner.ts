@@ -87,14 +87,11 @@ export class Tuner {
 
 	onReport(from: Slot, report: TimingReport, now: number): void {
 		const times = this.#timesOf(from);
+		// If retransmissions take longer than the timeout, a voter is always settling. Its gaps must still lengthen the timeout.
+		times.gap.record(report.silence, now);
 		if (!times.isSettling(report.stamp)) {
 			times.recordRtt(Math.max(0, now - report.stamp) + 1, now);
-			times.gap.record(report.silence, now);
 			times.fsync.record(report.fsync, now);
-		} else if (report.silence >= this.#bounds.electionTicksMin) {
-			// If retransmissions take longer than the timeout, a voter is always settling. Such gaps must still lengthen the timeout.
-			// A shorter gap may only be the ticks that the voter caught up on when it resumed.
-			times.gap.record(report.silence, now);
 		}
 		times.reportedAt = now;
 		times.electionTicks = report.electionTicks;
@@ -231,6 +228,8 @@ export class TuningState {
 	replicated: number | null = null;
 	/** True once the leader that this member follows has sent a probe, which shows that it uses automatic tuning. */
 	isProbed = false;
+	/** The last term in which this member followed a leader, and the tick at which it began to. */
+	following = { term: 0, since: 0 };
 	readonly silence = new RecentPeak();
 	readonly fsync = new RecentPeak();
 	readonly stalls: LeaderStalls;

@@ -16,6 +16,15 @@ function follower(config: object = TUNES): LoneMember {
 	return member;
 }
 
+/** Delivers a heartbeat after each tick, for one second. */
+function settle(member: LoneMember, leader = LEADER, term = 1): LoneMember {
+	for (let tick = 0; tick <= 100; tick++) {
+		member.tick();
+		member.receive(leader, term, heartbeat(1));
+	}
+	return member;
+}
+
 function roleOf(member: LoneMember): string {
 	return member.core.status().role;
 }
@@ -50,13 +59,22 @@ test('raft: tuning: a shorter timeout does not start an election because of time
 });
 
 test('raft: tuning: a member reports its longest heartbeat gap to the leader', () => {
-	const member = follower();
+	const member = settle(follower());
 	member.tick(40);
 	member.receive(LEADER, 1, heartbeat(1));
 	member.tick(3);
 	member.receive(LEADER, 1, { kind: 'timing_request', stamp: 1 });
 	const { message } = member.outgoing.at(-1) ?? assert.fail('no reply');
 	assert.ok(message.kind === 'timing_reply' && message.silence === 40 && message.electionTicks === 100, JSON.stringify(message));
+});
+
+test('raft: tuning: the ticks that a member catches up on after it has missed an election are no gap', () => {
+	const member = settle(follower());
+	member.receive(OTHER, 2, heartbeat(1));
+	member.receive(OTHER, 2, heartbeat(1));
+	member.tick(16);
+	settle(member, OTHER, 2).receive(OTHER, 2, { kind: 'timing_request', stamp: 1 });
+	assert.equal(member.sent('timing_reply').at(-1)?.message.silence, 1);
 });
 
 test('raft: tuning: each failed campaign doubles the timeout, up to the configured one', () => {
@@ -93,7 +111,7 @@ test('raft: tuning: failover is the same with and without tuning: a failed redia
 });
 
 test('raft: tuning: a lost connection does not distort the reported heartbeat gap', () => {
-	const member = follower();
+	const member = settle(follower());
 	member.step({ kind: 'link_down', member: LEADER as Slot });
 	member.tick(4);
 	member.receive(LEADER, 1, heartbeat(1));

@@ -125,14 +125,6 @@ test('raft: tuner: the gaps of a voter that was just silent for a whole timeout 
 	assert.equal(leader.propose(), 50);
 });
 
-test('raft: tuner: the ticks that a paused voter catches up on do not raise the timeout', () => {
-	const leader = new Leader(15);
-	leader.now = 100;
-	leader.tuner.recordSilence(A, null, leader.now);
-	leader.receive(A, 0, { silence: 12, fsync: 10 });
-	assert.equal(leader.propose(), null);
-});
-
 test('raft: tuner: heartbeat gaps and fsync latencies at either end count twice', () => {
 	const inputs: readonly ((leader: Leader) => void)[] = [
 		(leader) => leader.receive(A, 0, { silence: 40 }),
