@@ -14,7 +14,7 @@ const VIEWS: readonly View[] = ['latency', 'cluster', 'load', 'actors', 'keys', 
 const WATCH_MS = 120_000;
 const PUT_PAUSE_MS = 20;
 const VIEWPORT = { width: 1_280, height: 800 };
-const OVERVIEW_VIEWPORT = { width: 1_000, height: 830 };
+const OVERVIEW_VIEWPORT = { width: 1_100, height: 840 };
 const MEMBER_NAME_PREFIX = 'prod-control-plane-';
 const PODS = '/registry/pods/shop/';
 /** Kubernetes' folders: the start of each object's name, the number of objects, and the bytes of padding in each. */
