@@ -36,7 +36,7 @@ const NETWORKS: readonly Network[] = [
 	{ title: 'IPv6 addresses and host names', offset: 10, hostOf: (member) => (member % 2 === 1 ? `[fd00::1${member}]` : `m${member}.example.test`) },
 ];
 /** What doctor may report about a machine that runs all members on few cores. */
-const LOAD = ['slowDisk', 'slowNetwork', 'cpuSaturated', 'memberBusy', 'etcdMemberCommunicationSlow', 'etcdGRPCRequestsSlow', 'slowFailover'];
+const LOAD = ['slowDisk', 'slowNetwork', 'cpuSaturated', 'memberBusy', 'etcdMemberCommunicationSlow', 'etcdGRPCRequestsSlow'];
 /** Restarts of all members cause these for a while. */
 const RESTARTS = ['etcdHighNumberOfLeaderChanges'];
 const WITHIN_MS = 180_000;
