@@ -48,7 +48,7 @@ const COVERED_ELSEWHERE: Readonly<Record<string, readonly [string, string]>> = {
 	T16: ['test/unit/server/transport/origins.test.ts', 'gRPC: a rebound host and a cross-origin page'],
 	T17: ['test/unit/server/transport/origins.test.ts', 'a cross-site form cannot write'],
 	T18: ['test/unit/server/transport/origins.test.ts', 'a CORS preflight from another origin is rejected'],
-	T19: ['test/cluster/monitoring/dashboard.test.ts', 'a malicious name is rendered as text'],
+	T19: ['test/cluster/key-browser/listing.test.ts', 'malicious names and values are rendered as text'],
 	T20: ['test/clients/v3-gateway.test.ts', 'a WebSocket from a foreign origin is rejected'],
 	'T21, users': ['test/unit/state/auth/check.test.ts', 'JavaScript prototype property names are not users'],
 	'T21, JSON': ['test/unit/server/gateway/codec.test.ts', 'unknown fields are ignored, including __proto__'],
