@@ -21,6 +21,8 @@ const VERSIONS_MAX = 50;
 /** A history ends once its values exceed this size, but not before it has the two versions that a difference needs. */
 const VALUES_BYTES_MAX = MEBIBYTE;
 const VERSIONS_MIN = 2;
+/** A longer key counts as several records in a scan, because a key may be as long as a request. */
+const RECORD_KEY_BYTES = 1_024;
 const SEPARATOR = 0x2f;
 const ZERO = new Uint8Array(1);
 
@@ -45,12 +47,14 @@ export function listKeys(view: ReadView, request: ListRequest, counting: Countin
 	let next: string | null = null;
 	for (let lo: Uint8Array | null = request.lo; lo !== null; ) {
 		let folder = null as Uint8Array | null;
+		let before = lo;
 		LATEST.scan(view, { lo: lo.length === 0 ? ZERO : lo, hi, single: false }, (key, record) => {
 			if (scanned >= SCANNED_MAX || rows.length >= ROWS_MAX) {
-				next = toBase64(key);
+				next = toBase64(cursorAt(key, before));
 				return false;
 			}
-			scanned += 1;
+			scanned += costOf(key);
+			before = key.length > RECORD_KEY_BYTES ? copyBytes(key) : before;
 			if (record.tombstone || !isMatch(request, key)) {
 				return true;
 			}
@@ -69,6 +73,16 @@ export function listKeys(view: ReadView, request: ListRequest, counting: Countin
 		lo = folder === null ? null : endOfPrefix(folder);
 	}
 	return { rows, next };
+}
+
+function costOf(key: Uint8Array): number {
+	return Math.ceil(key.length / RECORD_KEY_BYTES);
+}
+
+/** Shortens a long key, because the cursor must fit into a URL. The result is still greater than `before` and than any short key before `key`. */
+function cursorAt(key: Uint8Array, before: Uint8Array): Uint8Array {
+	const differsAt = key.findIndex((byte, at) => byte !== before[at]);
+	return differsAt === -1 ? key : key.subarray(0, Math.max(RECORD_KEY_BYTES, differsAt) + 1);
 }
 
 /** Returns a copy of the key up to the first slash at or after `offset`, or null if there is none. */
@@ -90,7 +104,7 @@ export function totalOf(
 	const total = { keys: 0, bytes: 0, isWhole: true };
 	let scanned = 0;
 	LATEST.scan(view, { lo: rangeOfPrefix(prefix).key, hi: endOfPrefix(prefix), single: false }, (key, record) => {
-		scanned += 1;
+		scanned += costOf(key);
 		total.isWhole = scanned <= scannedMax;
 		if (total.isWhole && !record.tombstone) {
 			total.keys += 1;
