@@ -28,9 +28,9 @@ class AuditTrail {
 	readonly #request: {
 		readonly from: string;
 		readonly what: string;
-		readonly keys: readonly AuditKey[];
 		readonly claimed: string | null;
 	};
+	#keys: readonly AuditKey[];
 	#user = '';
 	#isAdmitted = false;
 	#isWritten = false;
@@ -41,9 +41,13 @@ class AuditTrail {
 		this.#request = {
 			from: addressOf(socket),
 			what: `${method} ${truncated(pathOf(url))}`,
-			keys: keysOf(url),
 			claimed: name === '' ? null : truncated(name),
 		};
+		this.#keys = keysOf(url);
+	}
+
+	setKey(key: Uint8Array): void {
+		this.#keys = [formatRange({ key })];
 	}
 
 	setAdmission(user: Uint8Array, isAdmitted: boolean): void {
@@ -65,8 +69,8 @@ class AuditTrail {
 	#write(allowed: boolean, refusal: string): void {
 		if (!this.#isWritten) {
 			this.#isWritten = true;
-			const { claimed, from, what, keys } = this.#request;
-			this.#audit.record({ user: this.#user, ...(claimed === null ? {} : { claimed }), from, what, keys, allowed, refusal });
+			const { claimed, from, what } = this.#request;
+			this.#audit.record({ user: this.#user, ...(claimed === null ? {} : { claimed }), from, what, keys: this.#keys, allowed, refusal });
 		}
 	}
 }
@@ -88,6 +92,11 @@ function auditedHandle(audit: Audit, handle: HttpRoute['handle']): HttpRoute['ha
 /** `user` is the authenticated user. It is empty for a guest, and while auth is disabled. */
 export function auditAdmission(response: ServerResponse, user: Uint8Array, isAdmitted: boolean): void {
 	trails.get(response)?.setAdmission(user, isAdmitted);
+}
+
+/** For a request whose key is not in its path. */
+export function auditKey(response: ServerResponse, key: Uint8Array): void {
+	trails.get(response)?.setKey(key);
 }
 
 /** Must be called before the headers are written. `body` is needed only for errors. */

@@ -14,6 +14,7 @@ import { isHidden, splitPath } from '../../state/v2/path.ts';
 import { NODE_KIND, type NodeRecord } from '../../state/v2/record.ts';
 import { fromBase64, isMatch, type ListRequest, parseListRequest, ROWS_MAX, SCANNED_MAX, sendResult, toBase64 } from '../dashboard/key-requests.ts';
 import { allowOnly, parametersOf, sendNotFound } from '../http/router.ts';
+import { auditKey, auditResponse } from './audit-trail.ts';
 import type { V2Authorizer } from './auth/authorizer.ts';
 import { clusterIdOf } from './cluster-view.ts';
 import { refuseKeys, sendRaftError } from './reply.ts';
@@ -22,6 +23,7 @@ export const BROWSE_PATH = '/v2/dashboard';
 
 /** A listing stops once it has read values of this size, because a node's record includes its value. */
 const SCANNED_BYTES_MAX = 8 * MEBIBYTE;
+const UNAUTHORIZED = 401;
 const SLASH = 0x2f;
 /** The first name after those that start with an underscore. */
 const AFTER_HIDDEN = Uint8Array.of(0x60);
@@ -53,6 +55,7 @@ function serve({ request, response, worker, authorizer }: Exchange, path: Uint8A
 	if (!allowOnly('GET', request, response)) {
 		return;
 	}
+	auditKey(response, path);
 	const target = { request, response, clusterId: clusterIdOf(worker) };
 	if (worker.disk.isStalled) {
 		sendRaftError(target, CODES.storage_stalled.code);
@@ -63,7 +66,8 @@ function serve({ request, response, worker, authorizer }: Exchange, path: Uint8A
 			if (admission.busy || request.headers.authorization === undefined) {
 				refuseKeys(target, admission);
 			} else {
-				// After a 401, the browser would discard the password with which it has opened the dashboard.
+				// After a 401, the browser would discard the password with which it has opened the dashboard. The audit entry is that of a 401.
+				auditResponse(response, UNAUTHORIZED);
 				response.removeHeader('WWW-Authenticate');
 				sendResult(response, null);
 			}

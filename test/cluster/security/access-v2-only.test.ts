@@ -131,6 +131,20 @@ test('only v2 auth: the audit log names the v2 root', async () => {
 	assert.equal(JSON.parse(line).user, 'root');
 });
 
+test("only v2 auth: the audit log has the keys and the refusals of the dashboard's v2 reads", async () => {
+	const reads = [[`GET /v2/dashboard/history?key=${btoa('/dir/k')}`], [`GET /v2/dashboard/keys?prefix=${btoa('/dirs/')}`]];
+	await served(member, reads, 'root:right');
+	await served(member, reads, 'web:right');
+	await member.stop();
+	await member.start();
+	const lines = readFileSync(AUDIT_LOG, 'utf8').split('\n');
+	const entries = lines.filter((line) => line.includes('/v2/dashboard/')).map((line) => JSON.parse(line));
+	assert.deepEqual(
+		entries.map(({ user, keys, allowed }) => `${user} ${keys[0]?.key} ${allowed}`),
+		['root /dir/k true', 'root /dirs/ true', 'web /dir/k false', 'web /dirs/ false'],
+	);
+});
+
 test('only v2 auth: --enable-v2=false does not open the v3 keys, but the option that the refusal names does', async () => {
 	const range = [['POST /v3/kv/range', KEY]];
 	const found: unknown[] = [];
