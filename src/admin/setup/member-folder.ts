@@ -86,8 +86,9 @@ export function startCommands(config: Config): readonly string[] {
 	const installed = shellWord(installedDirectory(config));
 	return [
 		`install -D -m 644 ${folder}/${FOLDER_FILES.dropIn} ${DROP_IN_PATH}`,
+		// In this order, pasted commands do not give away a directory that already exists, onto which `mv` fails.
+		`chown -R quorate: ${folder}`,
 		`mv -T ${folder} ${installed}`,
-		`chown -R quorate: ${installed}`,
 		...writtenDirectories(config).map((directory) => `install -d -m 700 -o quorate ${shellWord(directory)}`),
 		'systemctl daemon-reload',
 		'systemctl enable --now --no-block quorate',

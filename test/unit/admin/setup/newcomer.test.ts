@@ -83,3 +83,11 @@ test('setup: newcomer: a member does not get the key of the CA or of the adminis
 		await assert.rejects(certify(pki, { ...M4, name, peerUrls: ['http://10.0.0.4:2380'] }, []), /must not have this name/);
 	}
 });
+
+test('setup: newcomer: the commands change the owner of the new folder only, even if it cannot be moved', async () => {
+	const { commands } = await writeFolder(await newOrder(), []);
+	assert.deepEqual(
+		commands.filter((command) => /^(chown|mv) /.test(command)),
+		['chown -R quorate: m4', 'mv -T m4 /etc/quorate'],
+	);
+});
