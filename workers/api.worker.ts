@@ -54,7 +54,7 @@ export const open: OpenActor<'api'> = async (thread) => {
 		announceServing,
 		freeBytes: () => readers.sizes().freeBytes,
 		onCommitted: () => features.migration.refresh(),
-		describe: (done) => features.dashboard.describe(done),
+		describe: (done, requiresV2Root) => features.dashboard.describe(done, requiresV2Root),
 		describeBackups: (order, done) => done(features.backups?.manager?.respond(order) ?? ''),
 		...peers.actorPorts,
 	});

@@ -12,6 +12,6 @@ export function describeMember({ requestId, topic, about }: PeerQuery, ports: Ap
 	} else if (topic === 'backups') {
 		describeBackups(about, respond);
 	} else {
-		describe(respond);
+		describe(respond, about === 1);
 	}
 }

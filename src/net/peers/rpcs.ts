@@ -76,14 +76,18 @@ export const TRANSFER: PeerRpc<Empty, Empty> = {
 	check: () => ({}),
 };
 
-/** Returns the member's dashboard state as JSON, or an empty body if it is unavailable. */
-export const STATE: PeerRpc<Empty, string> = {
-	...NO_INPUT,
+/**
+ * Returns the member's dashboard state as JSON, or an empty body if it is unavailable. `requiresV2Root` is true if v2 auth protects the caller's
+ * dashboard. A member of 0.9.0 does not send it.
+ */
+export const STATE: PeerRpc<{ readonly requiresV2Root: boolean }, string> = {
 	method: 'POST',
 	path: '/raft/state',
 	subject: 'state',
 	keepsConnection: true,
-	handle: (events, _input, respond) => events.onApiQuery('state', 0, respond),
+	write: (input) => ({ body: JSON.stringify(input) }),
+	read: (body) => ({ requiresV2Root: parseObject(body)?.['requiresV2Root'] === true }),
+	handle: (events, { requiresV2Root }, respond) => events.onApiQuery('state', Number(requiresV2Root), respond),
 	check: (text) => (text === '' ? null : text),
 };
 

@@ -3,6 +3,7 @@
  * Slow requests, busy clients, backups and migrations reveal keys, addresses and locations, and their own routes require root too.
  */
 import type { Alert, ClusterState, MemberState } from '../../protocol/interfaces/dashboard-state.ts';
+import { withoutV2 } from '../diagnostics/slow-calls.ts';
 import type { Scrapes } from './alert-metrics.ts';
 import { inOrder } from './alert-order.ts';
 import { CLIENT_FLOOD, findAlerts, findNotices } from './alerts.ts';
@@ -53,6 +54,14 @@ export function redact({ clusterId, at, writes, members: rows, alerts, causes }:
 function redactMember(state: MemberState): MemberState {
 	const shown = Object.fromEntries(SHOWN_FIELDS.map((name) => [name, state[name]])) as Pick<MemberState, (typeof SHOWN_FIELDS)[number]>;
 	return { ...shown, slow: { minute: [], hour: [] }, callers: [], prefixes: [], hidden: 'all' };
+}
+
+/** For another member's dashboard that v2 auth does not protect. The clients are left out, because their rates include those of v2. */
+export function redactV2(state: MemberState): MemberState {
+	if (state.hidden === 'v2') {
+		return state;
+	}
+	return { ...state, slow: withoutV2(state.slow), callers: [], prefixes: state.prefixes.filter(({ isV2 }) => isV2 !== true), hidden: 'v2' };
 }
 
 /** Every user may see that a member is flooded, but not by which client. */

@@ -7,10 +7,12 @@ import { STATE_MILLISECONDS } from '../../net/peers/wiring.ts';
 import type { Activity } from '../../protocol/thread-messages.ts';
 import { readCpuSupply } from '../../runtime/cpu-supply.ts';
 import { memoryBytes, throttledSeconds } from '../../runtime/process-limits.ts';
+import { AuthTableCache } from '../../state/auth/auth-table.ts';
 import { addonRemedy } from '../../storage/lmdb/addon/status.ts';
 import { hasFixedAddon } from '../../storage/lmdb/library.ts';
 import type { AuthFreshness } from '../auth/freshness.ts';
 import type { GatedUnary } from '../auth/gate.ts';
+import { isV2Only } from '../auth/v2-root.ts';
 import { readDashboardFiles } from '../transport/dashboard-files.ts';
 import type { ApiContext } from '../wiring.ts';
 import { ClusterStates, type PolledMember } from './cluster-states.ts';
@@ -21,6 +23,7 @@ import { OwnState } from './member-state.ts';
 import { OwnLoad } from './own-load.ts';
 import { makePace } from './pace.ts';
 import { pageRoutes } from './page-route.ts';
+import { redactV2 } from './redaction.ts';
 import { rttHistoryRoute } from './rtt-history-route.ts';
 import { spaceRoute } from './space-route.ts';
 
@@ -59,7 +62,7 @@ export async function openWorkerDashboard(
 		addonRemedy: hasFixedAddon() ? null : addonRemedy(),
 	});
 	const fetchReport = (member: PolledMember, { isSlow }: { readonly isSlow: boolean }) =>
-		peers.call(member, STATE, {}, isSlow ? SLOW_STATE_MILLISECONDS : STATE_MILLISECONDS);
+		peers.call(member, STATE, { requiresV2Root: !config.auth.v2AnonymousAccess }, isSlow ? SLOW_STATE_MILLISECONDS : STATE_MILLISECONDS);
 	const states = new ClusterStates({ worker, own, pace, fetchReport, memberId, writes });
 	const streams = eventStreams(states, worker, freshness);
 	const history = rttHistoryRoute({
@@ -68,14 +71,16 @@ export async function openWorkerDashboard(
 		fetchRttHistory: (member) => peers.call(member, RTT_HISTORY, {}),
 		elections: () => [...own.elections(), ...states.elections],
 	});
+	const tables = new AuthTableCache();
 	const pages = [logoutRoute, ...pageRoutes(await readDashboardFiles())];
 	return {
 		routesOf: (txn: GatedUnary) => [streams.route, history, ...keyRoutes(worker, { writes, maxRequestBytes }, txn), spaceRoute(worker), ...pages],
 		/** Returns this member's report as JSON for another member's dashboard, or an empty string if it is unavailable. */
-		describe: (done: (json: string) => void): void => {
+		describe: (done: (json: string) => void, requiresV2Root: boolean): void => {
 			void own.report().then(async (state) => {
 				await pace();
-				done(state === null ? '' : JSON.stringify(state));
+				const hidesV2 = !requiresV2Root && worker.reader.read((view) => isV2Only({ view, table: tables.of(view) }));
+				done(state === null ? '' : JSON.stringify(hidesV2 ? redactV2(state) : state));
 			});
 		},
 		close: streams.close,

@@ -8,6 +8,7 @@ import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { parseTraceparent } from '../../base/traceparent.ts';
 import type { SlowCall, SlowLists } from '../../protocol/interfaces/dashboard-state.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
+import { isV2Method } from '../../protocol/interfaces/metered-methods.ts';
 import type { StageTimes, WriteTimes } from '../../protocol/interfaces/write-stages.ts';
 import { keyOf, type ObservedMethod } from './observed-methods.ts';
 
@@ -45,6 +46,10 @@ export function mergeSlowLists(lists: readonly SlowLists[]): SlowLists {
 			.sort((a, b) => b.milliseconds - a.milliseconds)
 			.slice(0, callsMax);
 	return { minute: slowest('minute', MINUTE), hour: slowest('hour', HOUR) };
+}
+
+export function withoutV2({ minute, hour }: SlowLists): SlowLists {
+	return { minute: minute.filter(({ method }) => !isV2Method(method)), hour: hour.filter(({ method }) => !isV2Method(method)) };
 }
 
 export class SlowCalls implements CallObserver {

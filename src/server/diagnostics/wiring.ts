@@ -3,7 +3,6 @@
 import { randomBytes } from 'node:crypto';
 import { QUORATE_VERSION } from '../../base/version.ts';
 import type { SlowLists } from '../../protocol/interfaces/dashboard-state.ts';
-import { isV2Method } from '../../protocol/interfaces/metered-methods.ts';
 import type { SampledRate } from '../../protocol/thread-messages.ts';
 import { setLogLevel } from '../../runtime/logging/json-logger.ts';
 import { processClock } from '../../runtime/process-clock.ts';
@@ -21,7 +20,7 @@ import type { ApiContext } from '../wiring.ts';
 import { repeat } from '../wiring.ts';
 import { countsOf, type ObservedMethod } from './observed-methods.ts';
 import { RequestSampler } from './request-sampler.ts';
-import { mergeSlowLists, SlowCalls } from './slow-calls.ts';
+import { mergeSlowLists, SlowCalls, withoutV2 } from './slow-calls.ts';
 import { traceCalls } from './traced-calls.ts';
 import { WriteMeter } from './write-meter.ts';
 
@@ -70,10 +69,6 @@ export async function openDiagnostics(context: ApiContext) {
 		},
 		close: () => new Promise<void>((closed) => (traces === null ? closed() : traces.close(closed))),
 	};
-}
-
-function withoutV2({ minute, hour }: SlowLists): SlowLists {
-	return { minute: minute.filter(({ method }) => !isV2Method(method)), hour: hour.filter(({ method }) => !isV2Method(method)) };
 }
 
 /** The rate stays, because the shares of the other prefixes refer to all requests. */

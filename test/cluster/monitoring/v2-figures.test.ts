@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { SlowLists } from '../../../src/protocol/interfaces/dashboard-state.ts';
 import { eventually } from '../../support/eventually.ts';
+import { withCluster } from '../../support/members/cluster.ts';
 import { type Member, startMember } from '../../support/members/member.ts';
 import { nextState, OpenStream } from '../../support/monitoring/dashboard-events.ts';
 import { putV2 } from '../../support/monitoring/timed-clients.ts';
@@ -55,3 +56,22 @@ test('cluster: v2 figures: once v2 requires a login, the open diagnostics show n
 	const state = await eventually(laterReport, { what: 'a report from after the change' });
 	assert.deepEqual([state.slow, state.prefixes, state.callers, await slowCalls()], [{ minute: [], hour: [] }, [], [], []]);
 });
+
+test('cluster: v2 figures: a member whose dashboard is open gets no v2 key from one that requires the v2 root', () =>
+	withCluster(2, { flags: { 'bcrypt-cost': '4' } }, async ({ members }) => {
+		const [open, closed] = members as readonly [Member, Member];
+		const headers = { Authorization: `Basic ${btoa('root:right')}` };
+		const put = async (path: string, body = '') => (await fetch(closed.clientUrl + path, { method: 'PUT', headers, body })).text();
+		const stateOfClosed = (at: Member) =>
+			eventually(async () => (await nextState(at, headers)).members.find(({ name }) => name === 'm2')?.state ?? null, { what: 'the report' });
+		await put('/v2/auth/users/root', JSON.stringify({ user: 'root', password: 'right' }));
+		await put('/v2/auth/enable');
+		await put('/v2/keys/secret/k?value=v');
+		await eventually(async () => JSON.stringify(await stateOfClosed(open)).includes('/secret/k'), { what: 'the key, for the v2 root' });
+		await open.stop();
+		open.launch(['--enable-v2']);
+		const isOpen = async () => (await fetch(`${open.clientUrl}/dashboard/access`).catch(() => null))?.ok === true;
+		await eventually(isOpen, { what: 'the open dashboard' });
+		const state = await stateOfClosed(open);
+		assert.deepEqual([state.hidden, JSON.stringify(state).includes('/secret/')], ['v2', false]);
+	}));
