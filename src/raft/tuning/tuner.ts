@@ -2,8 +2,8 @@
  * Computes the election timeout that a leader proposes, from the measured RTTs, gaps between messages and fsync latencies. All times are in ticks.
  * probes.ts takes the measurements. The raft actor turns a proposal into a command that all members apply.
  *
- * Only the steady RTT can lift the timeout above the configured one, so no stall, lost packet or slow fsync makes a failover slower than without
- * tuning. The calculation uses the slowest voter rather than the average, because an election may need that voter.
+ * Only the steady RTT can lift the timeout above the configured one, so no stall, queue, lost packet or slow fsync makes a failover slower than
+ * without tuning. The calculation uses the slowest voter rather than the average, because an election may need that voter.
  *
  * The timeout is raised immediately, but lowered only after a calm period (one in which no increase was needed). A decrease at most halves the
  * timeout and stays 25% above the required value. To prevent oscillation, each increase doubles the next calm period, and each decrease halves it.
@@ -20,12 +20,16 @@ import { type TuningBounds, withinBounds } from './timing.ts';
 
 /** The number of recent RTTs that count. They span two seconds, so the probes that one stall or one retransmission delays are a minority. */
 const RTT_SAMPLES = 21;
+/** Ten minutes. A congested link or an overloaded machine delays every probe for a while, and often just before the leader is lost. */
+const SHORTEST_RTT_TICKS = 60_000;
 
 class VoterTimes {
 	/** The median RTT in the leader's ticks. It is measured between the raft actors, so it includes queueing at both ends. */
 	readonly rtt = new RecentPeak();
-	/** The shortest of the recent RTTs, which is the delay that every probe has had. */
-	readonly steadyRtt = new RecentPeak();
+	/** The shortest of the recent RTTs. It expires if the voter stops responding. */
+	readonly #recentRtt = new RecentPeak();
+	/** The shortest RTT under this leader. A longer one replaces it once it is SHORTEST_RTT_TICKS old. */
+	#shortestRtt = { ticks: Number.POSITIVE_INFINITY, at: 0 };
 	/** The initial zeros keep the first few probes from counting on their own. */
 	#rttSamples: readonly number[] = new Array(RTT_SAMPLES).fill(0);
 	/** The longest gap between messages seen by the leader or the voter, in ticks. Lost and delayed messages increase it. */
@@ -44,7 +48,15 @@ class VoterTimes {
 		this.#rttSamples = [...this.#rttSamples.slice(1), ticks];
 		const sorted = this.#rttSamples.toSorted((a, b) => a - b);
 		this.rtt.record(quantile(sorted, 0.5), now);
-		this.steadyRtt.record(quantile(sorted, 0), now);
+		this.#recentRtt.record(quantile(sorted, 0), now);
+		if (ticks <= this.#shortestRtt.ticks || now - this.#shortestRtt.at >= SHORTEST_RTT_TICKS) {
+			this.#shortestRtt = { ticks, at: now };
+		}
+	}
+
+	/** Returns the delay that every probe has had, which is that of the link without any queue. */
+	steadyRtt(now: number): number {
+		return Math.min(this.#shortestRtt.ticks, this.#recentRtt.at(now));
 	}
 
 	/** True if the voter was recently down. Its samples are ignored during this time, because the outage and the restart distort them. */
@@ -173,7 +185,7 @@ export class Tuner {
 
 	/** Returns the longest timeout that may be proposed: the configured one, unless the steady RTT needs more. */
 	#ceilingTicks(voters: readonly Slot[], now: number): number {
-		const steadyRtt = Math.max(0, ...voters.map((voter) => this.#timesOf(voter).steadyRtt.at(now)));
+		const steadyRtt = Math.max(0, ...voters.map((voter) => this.#timesOf(voter).steadyRtt(now)));
 		return Math.max(this.#configuredTicks, ELECTION_MARGIN * RTTS_PER_ELECTION * steadyRtt);
 	}
 

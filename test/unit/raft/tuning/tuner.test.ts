@@ -77,11 +77,26 @@ test('raft: tuner: the probes that one stall of a voter delays do not count as i
 	assert.equal(leader.propose(), null);
 });
 
-test('raft: tuner: a lasting rise of the RTT lifts the timeout above the configured one, within about two seconds', () => {
+test("raft: tuner: an RTT that all of a leader's probes have lifts the timeout above the configured one, within about two seconds", () => {
 	const leader = new Leader();
-	leader.run(500);
 	leader.run(210, { rtt: 49 });
 	assert.deepEqual(leader.proposals, [250]);
+});
+
+test('raft: tuner: a rise of the RTT lifts the timeout above the configured one only once it has lasted ten minutes', () => {
+	const leader = new Leader();
+	leader.run(500);
+	leader.run(59_990, { rtt: 49 });
+	assert.deepEqual(leader.proposals, []);
+	leader.run(10, { rtt: 49 });
+	assert.deepEqual(leader.proposals, [250]);
+});
+
+test('raft: tuner: the first fast probes end a lifted timeout', () => {
+	const leader = new Leader();
+	leader.run(2_000, { rtt: 79 });
+	leader.run(10);
+	assert.deepEqual(leader.proposals, [400, DEFAULT]);
 });
 
 test('raft: tuner: an RTT that only most probes have does not lift the timeout above the configured one', () => {
