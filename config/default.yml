@@ -475,9 +475,9 @@ dashboard-writes: false
 # ---- Timeouts and leadership (quorate only) ----
 
 # With auto, the members shorten the heartbeat interval and the election timeout as far as their links and disks allow.
-# The default is off if --heartbeat-interval or --election-timeout is set. The presets fix both: lan (50 and 500 ms),
-# cloud (150 and 1500 ms) or wan (300 and 3000 ms). Use the same value on every member. One of off, lan, wan, cloud,
-# auto.
+# The default is off if --heartbeat-interval or --election-timeout is set, or with --pre-vote=false. The presets fix
+# both: lan (50 and 500 ms), cloud (150 and 1500 ms) or wan (300 and 3000 ms). Use the same value on every member. One
+# of off, lan, wan, cloud, auto.
 # tuning: "auto"
 
 # Leadership moves to the healthy, caught-up voter with the highest priority. A member with priority 0 leads only if no

@@ -39,7 +39,8 @@ export function checkSettings(settings: readonly Setting[]): Result<CheckedConfi
 	const isV2AccessGiven = given.has('v2-anonymous-access');
 	// The programs of those who set --enable-v2 for etcd rely on etcd's rules.
 	const keepsEtcdRules = given.has('enable-v2') && read.value['enable-v2'] && !isV2AccessGiven;
-	const hasFixedTimeouts = !given.has('tuning') && TIMEOUT_OPTIONS.some((option) => given.has(option));
+	// Without pre-vote, a follower that is cut off for one short tuned timeout would depose the leader.
+	const hasFixedTimeouts = !given.has('tuning') && (TIMEOUT_OPTIONS.some((option) => given.has(option)) || !read.value['pre-vote']);
 	const values: Values = { ...read.value, ...(keepsEtcdRules && { 'v2-anonymous-access': true }), ...(hasFixedTimeouts && { tuning: 'off' }) };
 	const initialCluster =
 		values['initial-cluster'].length > 0 ? values['initial-cluster'] : [{ name: values.name, urls: values['initial-advertise-peer-urls'] }];

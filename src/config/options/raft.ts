@@ -53,7 +53,7 @@ export const LEADER_OPTIONS = {
 		type: 'choice',
 		choices: TUNINGS,
 		default: 'auto',
-		help: 'With auto, the members shorten the heartbeat interval and the election timeout as far as their links and disks allow. The default is off if --heartbeat-interval or --election-timeout is set. The presets fix both: lan (50 and 500 ms), cloud (150 and 1500 ms) or wan (300 and 3000 ms). Use the same value on every member.',
+		help: 'With auto, the members shorten the heartbeat interval and the election timeout as far as their links and disks allow. The default is off if --heartbeat-interval or --election-timeout is set, or with --pre-vote=false. The presets fix both: lan (50 and 500 ms), cloud (150 and 1500 ms) or wan (300 and 3000 ms). Use the same value on every member.',
 	},
 	'leader-priority': {
 		type: 'integer',

@@ -40,6 +40,7 @@ const TIMINGS = [
 	['--tuning=wan'],
 	['--election-timeout=1000'],
 	['--heartbeat-interval=50'],
+	['--pre-vote=false'],
 	['--tuning=auto', '--election-timeout=3000'],
 ];
 
@@ -51,6 +52,11 @@ test('config: tuning: a timeout from a flag, a variable or a file turns the defa
 	assert.deepEqual(timesOf('--election-timeout=1000'), [100, 1_000, false]);
 	assert.deepEqual(timingOf(loadConfig([], { ETCD_HEARTBEAT_INTERVAL: '50' }, () => ({ ok: false, problem: 'none' }))), [50, 1_000, false]);
 	assert.deepEqual(timingOf(loadFile('election-timeout: 2000')), [100, 2_000, false]);
+});
+
+test('config: tuning: without pre-vote, the default is off', () => {
+	assert.deepEqual(timesOf('--pre-vote=false'), [100, 1_000, false]);
+	assert.deepEqual(timesOf('--pre-vote=false', '--tuning=auto'), [100, 1_000, true]);
 });
 
 test('config: tuning: a copy of the sample file behaves like no file', () => {
