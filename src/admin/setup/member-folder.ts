@@ -84,12 +84,14 @@ export function startCommands(config: Config): readonly string[] {
 		return [`cd ${folder} && quorate --config-file ${FOLDER_FILES.config}`];
 	}
 	const installed = shellWord(installedDirectory(config));
+	const written = writtenDirectories(config).map((directory) => shellWord(directory));
 	return [
 		`install -D -m 644 ${folder}/${FOLDER_FILES.dropIn} ${DROP_IN_PATH}`,
 		// In this order, pasted commands do not give away a directory that already exists, onto which `mv` fails.
 		`chown -R quorate: ${folder}`,
 		`mv -T ${folder} ${installed}`,
-		...writtenDirectories(config).map((directory) => `install -d -m 700 -o quorate ${shellWord(directory)}`),
+		...(written.length === 0 ? [] : ['# An existing directory is not changed, and must be writable for the user quorate.']),
+		...written.map((directory) => `test -d ${directory} || install -d -m 700 -o quorate ${directory}`),
 		'systemctl daemon-reload',
 		'systemctl enable --now --no-block quorate',
 	];

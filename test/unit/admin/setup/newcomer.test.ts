@@ -1,5 +1,6 @@
 /** The folder and the certificate of a member that joins a running cluster. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { appendFileSync, copyFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -90,4 +91,15 @@ test('setup: newcomer: the commands change the owner of the new folder only, eve
 		commands.filter((command) => /^(chown|mv) /.test(command)),
 		['chown -R quorate: m4', 'mv -T m4 /etc/quorate'],
 	);
+});
+
+test('setup: newcomer: the commands create a missing directory, and leave an existing one as it is', async () => {
+	const order = await newOrder();
+	const existing = makeTempDirectory('mount');
+	const missing = join(existing, 'new data');
+	const config = read(order.model, 'quorate.yml').replace('/var/lib/quorate', missing).replace('/mnt/b', existing);
+	writeFileSync(join(order.model, 'quorate.yml'), config);
+	const { commands } = await writeFolder(order, []);
+	const script = ['install() { echo "$@"; }', ...commands.filter((command) => command.includes('install -d'))].join('\n');
+	assert.equal(execFileSync('sh', ['-ec', script], { encoding: 'utf8' }), `-d -m 700 -o quorate ${missing}\n`);
 });
