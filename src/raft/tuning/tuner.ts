@@ -28,8 +28,8 @@ class VoterTimes {
 	readonly rtt = new RecentPeak();
 	/** The shortest of the recent RTTs. It expires if the voter stops responding. */
 	readonly #recentRtt = new RecentPeak();
-	/** The shortest RTT under this leader. A longer one replaces it once it is SHORTEST_RTT_TICKS old. */
-	#shortestRtt = { ticks: Number.POSITIVE_INFINITY, at: 0 };
+	/** The reciprocal of the shortest RTT under this leader, in the last one or two spans of SHORTEST_RTT_TICKS. */
+	readonly #inverseRtt = new RecentPeak(SHORTEST_RTT_TICKS);
 	/** The initial zeros keep the first few probes from counting on their own. */
 	#rttSamples: readonly number[] = new Array(RTT_SAMPLES).fill(0);
 	/** The longest gap between messages seen by the leader or the voter, in ticks. Lost and delayed messages increase it. */
@@ -49,14 +49,12 @@ class VoterTimes {
 		const sorted = this.#rttSamples.toSorted((a, b) => a - b);
 		this.rtt.record(quantile(sorted, 0.5), now);
 		this.#recentRtt.record(quantile(sorted, 0), now);
-		if (ticks <= this.#shortestRtt.ticks || now - this.#shortestRtt.at >= SHORTEST_RTT_TICKS) {
-			this.#shortestRtt = { ticks, at: now };
-		}
+		this.#inverseRtt.record(1 / ticks, now);
 	}
 
 	/** Returns the delay that every probe has had, which is that of the link without any queue. */
 	steadyRtt(now: number): number {
-		return Math.min(this.#shortestRtt.ticks, this.#recentRtt.at(now));
+		return Math.min(Math.round(1 / this.#inverseRtt.at(now)), this.#recentRtt.at(now));
 	}
 
 	/** True if the voter was recently down. Its samples are ignored during this time, because the outage and the restart distort them. */

@@ -83,13 +83,23 @@ test("raft: tuner: an RTT that all of a leader's probes have lifts the timeout a
 	assert.deepEqual(leader.proposals, [250]);
 });
 
-test('raft: tuner: a rise of the RTT lifts the timeout above the configured one only once it has lasted ten minutes', () => {
+test('raft: tuner: a rise of the RTT lifts the timeout above the configured one only once it has lasted ten to twenty minutes', () => {
 	const leader = new Leader();
 	leader.run(500);
-	leader.run(59_990, { rtt: 49 });
+	leader.run(119_490, { rtt: 49 });
 	assert.deepEqual(leader.proposals, []);
 	leader.run(10, { rtt: 49 });
 	assert.deepEqual(leader.proposals, [250]);
+});
+
+test('raft: tuner: congestion does not lift the timeout when the fastest probe is forgotten', () => {
+	const leader = new Leader();
+	leader.run(10, { rtt: 2 });
+	for (let span = 0; span < 3; span++) {
+		leader.run(59_000, { rtt: 3 + span });
+		leader.run(1_200, { rtt: 89 });
+	}
+	assert.equal(Math.max(...leader.proposals), DEFAULT);
 });
 
 test('raft: tuner: the first fast probes end a lifted timeout', () => {
