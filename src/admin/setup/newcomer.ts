@@ -4,7 +4,7 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { existsSync, lstatSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import type { JoinCertificates } from '../../base/invitations.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { readConfigFile } from '../../config/file-on-disk.ts';
@@ -44,13 +44,19 @@ export interface WrittenFolder {
 
 /** The options that a new member must not copy, besides its addresses. Only one member holds the CA. */
 const NOT_COPIED: readonly string[] = ['pki-dir', 'read-replica', 'force-new-cluster', 'join', 'join-token', 'join-as'];
+const KEY_OWNERS: ReadonlyMap<string, string> = new Map([
+	[AUTHORITY, 'CA'],
+	[ADMINISTRATOR, 'administrator'],
+]);
 
 /** Returns the member's files from a `quorate pki` directory. It issues the certificate if there is none, and if the running members would accept it. */
 export async function certify(pki: string, member: MemberAddresses, running: readonly MemberFacts[]): Promise<JoinCertificates> {
 	const { name } = member;
 	const read = (file: string): string => readFileSync(join(pki, file), 'utf8');
-	if (name === AUTHORITY || name === ADMINISTRATOR) {
-		throw new Error(`${name}: a member must not have this name, because it would get the key of the ${name === AUTHORITY ? 'CA' : 'administrator'}`);
+	// Some file systems ignore the case of names.
+	const owner = KEY_OWNERS.get(name.toLowerCase());
+	if (owner !== undefined) {
+		throw new Error(`${name}: a member must not have this name, because it would get the key of the ${owner}`);
 	}
 	if (!existsSync(join(pki, FOLDER_FILES.authority))) {
 		throw new Error(`--pki=${pki}: must be a CA directory that contains ca.crt; see quorate pki --help`);
@@ -98,6 +104,9 @@ function checkAccepted(certificate: X509Certificate, member: MemberAddresses, ru
 /** Throws if the folder exists, or if the running members would reject its certificate. */
 export async function writeFolder(order: FolderOrder, running: readonly MemberFacts[]): Promise<WrittenFolder> {
 	const { model, path, pki, member } = order;
+	if (resolve(path).toLowerCase() === resolve(pki).toLowerCase()) {
+		throw new Error(`${member.name}: a member must not have this name, because ${pki} is the folder of the CA`);
+	}
 	if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) {
 		throw new Error(`${path} already exists, and is not overwritten: move it aside, so that the folder of ${member.name} can be written there`);
 	}

@@ -80,9 +80,14 @@ test('setup: newcomer: an existing certificate for another address is rejected',
 
 test('setup: newcomer: a member does not get the key of the CA or of the administrator', async () => {
 	const { pki } = await newOrder();
-	for (const name of ['ca', 'root']) {
+	for (const name of ['ca', 'root', 'CA', 'Root']) {
 		await assert.rejects(certify(pki, { ...M4, name, peerUrls: ['http://10.0.0.4:2380'] }, []), /must not have this name/);
 	}
+});
+
+test("setup: newcomer: a member is not named after the CA's folder", async () => {
+	const order = await newOrder();
+	await assert.rejects(writeFolder({ ...order, path: order.pki, member: { ...M4, name: 'pki' } }, []), /must not have this name/);
 });
 
 test('setup: newcomer: the commands change the owner of the new folder only, even if it cannot be moved', async () => {
