@@ -26,7 +26,8 @@ const LINK = { roundTrip: 80, jitter: 0, loss: 0 };
 const TOO_SHORT = { tuning: 'auto', 'heartbeat-interval': '40', 'election-timeout': '200' };
 /** Four round trips. */
 const NEEDED_SECONDS = 0.32;
-const RAISED_MS = 30_000;
+/** Includes the 20 s for which a leader measures an RTT before it exceeds the configured timeout. */
+const RAISED_MS = 50_000;
 
 function metricOfEach(cluster: Cluster, name: string): Promise<readonly number[]> {
 	return Promise.all(cluster.members.map(async ({ clientUrl }) => figure(await fetchMetrics(clientUrl), name)));

@@ -77,10 +77,35 @@ test('raft: tuner: the probes that one stall of a voter delays do not count as i
 	assert.equal(leader.propose(), null);
 });
 
-test("raft: tuner: an RTT that all of a leader's probes have lifts the timeout above the configured one, within about two seconds", () => {
+test("raft: tuner: an RTT that all of a leader's probes have lifts the timeout above the configured one, after about twenty seconds", () => {
 	const leader = new Leader();
-	leader.run(210, { rtt: 49 });
+	leader.run(2_000, { rtt: 49 });
+	assert.deepEqual(leader.proposals, []);
+	leader.run(100, { rtt: 49 });
 	assert.deepEqual(leader.proposals, [250]);
+});
+
+test('raft: tuner: a leader that is elected during congestion does not lift the timeout', () => {
+	for (const ticks of [400, 2_000]) {
+		const leader = new Leader();
+		leader.run(ticks, { rtt: 90 });
+		leader.run(6_000);
+		assert.ok(Math.max(...leader.proposals) <= DEFAULT, leader.proposals.join(' '));
+	}
+});
+
+test('raft: tuner: a voter that returns from a long outage over a congested link does not lift the timeout', () => {
+	const leader = new Leader();
+	leader.run(3_000);
+	leader.run(130_000, { voters: [A] });
+	leader.run(1_500, { voters: [B], rtt: 90 });
+	assert.equal(Math.max(...leader.proposals), DEFAULT);
+});
+
+test('raft: tuner: a new leader keeps a lifted timeout that the RTT still needs', () => {
+	const leader = new Leader(400);
+	leader.run(130_000, { rtt: 79 });
+	assert.deepEqual(leader.proposals, []);
 });
 
 test('raft: tuner: a rise of the RTT lifts the timeout above the configured one only once it has lasted ten to twenty minutes', () => {
@@ -104,7 +129,7 @@ test('raft: tuner: congestion does not lift the timeout when the fastest probe i
 
 test('raft: tuner: the first fast probes end a lifted timeout', () => {
 	const leader = new Leader();
-	leader.run(2_000, { rtt: 79 });
+	leader.run(2_500, { rtt: 79 });
 	leader.run(10);
 	assert.deepEqual(leader.proposals, [400, DEFAULT]);
 });
@@ -120,7 +145,7 @@ test('raft: tuner: an RTT that only most probes have does not lift the timeout a
 
 test('raft: tuner: a lifted timeout returns to the configured one within ten seconds of the RTT, even while a voter is down', () => {
 	const leader = new Leader();
-	leader.run(2_000, { rtt: 79 });
+	leader.run(2_500, { rtt: 79 });
 	leader.run(1_000, { voters: [A] });
 	assert.deepEqual(leader.proposals, [400, DEFAULT]);
 });
