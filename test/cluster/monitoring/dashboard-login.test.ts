@@ -99,7 +99,7 @@ test('dashboard: login: a logout removes the data without a prompt, and the brow
 
 test('dashboard: login: a refused request for v2 keys does not end the login', async () => {
 	await open('keys?v2=/');
-	await page.getByText('Insufficient credentials').first().waitFor();
+	await page.getByText('You may not read this v2 directory.').waitFor();
 	assert.deepEqual([await page.evaluate("fetch('past').then(({ status }) => status)"), prompts], [200, 0]);
 });
 
