@@ -4,7 +4,7 @@ import type { Measured } from '../admin/doctor/fsync-latency.ts';
 import { ELECTION_MARGIN, FSYNCS_PER_ELECTION, RTTS_PER_ELECTION } from '../base/election-factors.ts';
 import { quantile } from '../base/quantile.ts';
 import { RAFT_OPTIONS } from '../config/options/raft.ts';
-import { TUNED_ELECTION_MILLISECONDS_MAX, TUNED_ELECTION_MILLISECONDS_MIN, TUNING_TICK_MILLISECONDS } from '../config/ticks.ts';
+import { TUNED_ELECTION_MILLISECONDS_MIN, TUNING_TICK_MILLISECONDS } from '../config/ticks.ts';
 
 const COLUMN = 12;
 const NOTE = 'Each URL: an HTTP round trip from this machine, with no disk write. fsync: one small write and its fdatasync on this machine.';
@@ -13,7 +13,7 @@ const NOTE = 'Each URL: an HTTP round trip from this machine, with no disk write
 export function electionTimeoutFor(links: readonly Measured[], fsync: Measured): number {
 	const rtt = Math.max(0, ...links.flatMap(({ values }) => values));
 	const need = ELECTION_MARGIN * (RTTS_PER_ELECTION * rtt + FSYNCS_PER_ELECTION * Math.max(0, ...fsync.values));
-	const within = Math.min(TUNED_ELECTION_MILLISECONDS_MAX, Math.max(TUNED_ELECTION_MILLISECONDS_MIN, need));
+	const within = Math.min(RAFT_OPTIONS['election-timeout'].max, Math.max(TUNED_ELECTION_MILLISECONDS_MIN, need));
 	return Math.ceil(within / TUNING_TICK_MILLISECONDS) * TUNING_TICK_MILLISECONDS;
 }
 

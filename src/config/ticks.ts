@@ -19,7 +19,6 @@ export function requestMillisecondsOf({ electionTimeout }: Pick<Config, 'electio
 export const TUNING_TICK_MILLISECONDS = 10;
 /** With a shorter election timeout, a single garbage collection pause on a busy machine would trigger an election. */
 export const TUNED_ELECTION_MILLISECONDS_MIN = 150;
-export const TUNED_ELECTION_MILLISECONDS_MAX = 5_000;
 
 /** The timing parameters passed to Raft. */
 export interface RaftTicks {
@@ -34,10 +33,11 @@ export function raftTicks(config: Pick<Config, 'electionTimeout' | 'heartbeatInt
 		return { tickMilliseconds: config.heartbeatInterval, electionTicks: electionTicks(config), heartbeatTicks: 1, tuning: null };
 	}
 	const ticks = ticksOf(TUNING_TICK_MILLISECONDS);
+	const electionTicksMin = ticks(TUNED_ELECTION_MILLISECONDS_MIN);
 	return {
 		tickMilliseconds: TUNING_TICK_MILLISECONDS,
 		electionTicks: ticks(config.electionTimeout),
 		heartbeatTicks: ticks(config.heartbeatInterval),
-		tuning: { electionTicksMin: ticks(TUNED_ELECTION_MILLISECONDS_MIN), electionTicksMax: ticks(TUNED_ELECTION_MILLISECONDS_MAX) },
+		tuning: { electionTicksMin, electionTicksMax: Math.max(electionTicksMin, ticks(config.electionTimeout)) },
 	};
 }

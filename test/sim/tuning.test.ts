@@ -119,7 +119,7 @@ test('tuning: sim: after fast links suddenly slow down, the cluster settles on a
 	world.runFor(SECONDS * SECOND);
 	assert.equal(world.failure, null, String(world.failure?.error));
 	assert.deepEqual({ leaders: observed.leaders.length, campaigns: observed.campaigns }, settled, observed.leaders.join(', '));
-	assert.ok((observed.tuned.at(-1) ?? 0) >= 2_000, `election timeouts: ${observed.tuned.join(' ')}`);
+	assert.equal(observed.tuned.at(-1), 1_000, `election timeouts: ${observed.tuned.join(' ')}`);
 });
 
 fullTest('tuning: sim: on fast links, all members settle on the shortest timeout without an election', () => {

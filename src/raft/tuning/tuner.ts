@@ -2,8 +2,8 @@
  * Computes the election timeout that a leader proposes, from the measured RTTs, gaps between messages and fsync latencies. All times are in ticks.
  * probes.ts takes the measurements. The raft actor turns a proposal into a command that all members apply.
  *
- * Only the steady RTT can lift the timeout above the configured one, so no stall, passing queue, lost packet or slow fsync makes a failover slower
- * than without tuning. The calculation uses the slowest voter rather than the average, because an election may need that voter.
+ * The configured timeout is the upper bound, so nothing that the leader measures makes a failover slower than without tuning. The calculation uses
+ * the slowest voter rather than the average, because an election may need that voter.
  *
  * The timeout is raised immediately, but lowered only after a calm period (one in which no increase was needed). A decrease at most halves the
  * timeout and stays 25% above the required value. To prevent oscillation, each increase doubles the next calm period, and each decrease halves it.
@@ -20,18 +20,10 @@ import { type TuningBounds, withinBounds } from './timing.ts';
 
 /** The number of recent RTTs that count. They span two seconds, so the probes that one stall or one retransmission delays are a minority. */
 const RTT_SAMPLES = 21;
-/** Ten minutes. A congested link or an overloaded machine delays every probe for a while, and often just before the leader is lost. */
-const SHORTEST_RTT_TICKS = 60_000;
-/** Twenty seconds of probes. A longer wait would outlast the leaders of a cluster whose timeout is too short for its RTT. */
-const STEADY_PROBES = 200;
 
 class VoterTimes {
 	/** The median RTT in the leader's ticks. It is measured between the raft actors, so it includes queueing at both ends. */
 	readonly rtt = new RecentPeak();
-	/** The reciprocal of the shortest RTT under this leader, in the last one or two spans of SHORTEST_RTT_TICKS. */
-	readonly #inverseRtt = new RecentPeak(SHORTEST_RTT_TICKS);
-	/** The number of probes measured without an interruption. */
-	#probes = 0;
 	/** The initial zeros keep the first few probes from counting on their own. */
 	#rttSamples: readonly number[] = new Array(RTT_SAMPLES).fill(0);
 	/** The longest gap between messages seen by the leader or the voter, in ticks. Lost and delayed messages increase it. */
@@ -47,20 +39,9 @@ class VoterTimes {
 	electionTicks = 0;
 
 	recordRtt(ticks: number, now: number): void {
-		this.#probes = this.rtt.at(now) === 0 ? 1 : this.#probes + 1;
 		this.#rttSamples = [...this.#rttSamples.slice(1), ticks];
 		const sorted = this.#rttSamples.toSorted((a, b) => a - b);
 		this.rtt.record(quantile(sorted, 0.5), now);
-		this.#inverseRtt.record(1 / ticks, now);
-	}
-
-	/**
-	 * Returns the timeout that the shortest RTT justifies, or 0 if the voter has stopped responding. Until that RTT is steady, it may include a queue,
-	 * so it can keep the current timeout but not lift it.
-	 */
-	justifiedTicks(current: number, now: number): number {
-		const ticks = ELECTION_MARGIN * RTTS_PER_ELECTION * Math.min(Math.round(1 / this.#inverseRtt.at(now)), this.rtt.at(now));
-		return this.#probes < STEADY_PROBES ? Math.min(ticks, current) : ticks;
 	}
 
 	/** True if the voter was recently down. Its samples are ignored during this time, because the outage and the restart distort them. */
@@ -153,19 +134,15 @@ export class Tuner {
 			}
 			this.#proposal = null;
 		}
-		const ceiling = this.#ceilingTicks(voters, current, now);
-		const required = Math.min(ceiling, this.requiredTicks(voters, now));
+		const required = this.requiredTicks(voters, now);
 		this.#peak = Math.max(this.#peak, required);
-		const enough = withinBounds(Math.min(ceiling, this.#peak * ELECTION_MARGIN), this.#bounds);
+		const enough = withinBounds(this.#peak * ELECTION_MARGIN, this.#bounds);
 		if (withinBounds(required, this.#bounds) > current) {
 			return this.#raise(enough, now);
 		}
 		if ((replicated ?? this.#configuredTicks) < current) {
 			// This leader was elected with a longer timeout than the replicated one, after a failed campaign or a restart.
 			return this.#proposeTimeout(current, now);
-		}
-		if (now >= CALM_TICKS_MIN && this.#isFarAbove(current, withinBounds(ceiling, this.#bounds))) {
-			return this.#proposeTimeout(ceiling, now);
 		}
 		if (!voters.every((voter) => this.#isMeasured(voter, now))) {
 			this.#beginCalm(now);
@@ -174,7 +151,7 @@ export class Tuner {
 		return now - this.#calmSince < this.#calmTicks ? null : this.#lower({ current, enough }, now);
 	}
 
-	/** Returns the shortest timeout that the recent measurements allow, ignoring the bounds and the ceiling. */
+	/** Returns the shortest timeout that the recent measurements allow, ignoring the bounds. */
 	requiredTicks(voters: readonly Slot[], now: number): number {
 		let required = Math.max(FSYNCS_PER_ELECTION * this.#ownFsync.at(now), GAPS_PER_ELECTION * this.#ownGap.at(now));
 		for (const voter of voters) {
@@ -185,16 +162,6 @@ export class Tuner {
 			required = Math.max(required, forGaps, forVote, isFixed ? this.#configuredTicks : 0);
 		}
 		return required;
-	}
-
-	/** Returns the longest timeout that may be proposed: the configured one, unless the steady RTT needs more. */
-	#ceilingTicks(voters: readonly Slot[], current: number, now: number): number {
-		return Math.max(this.#configuredTicks, ...voters.map((voter) => this.#timesOf(voter).justifiedTicks(current, now)));
-	}
-
-	/** True if the RTT no longer justifies the timeout. A ceiling that follows the RTT varies a little, which must not cause a proposal each time. */
-	#isFarAbove(current: number, ceiling: number): boolean {
-		return ceiling === this.#configuredTicks ? current > ceiling : current * LOWER_SHARE >= ceiling;
 	}
 
 	#raise(electionTicks: number, now: number): number {

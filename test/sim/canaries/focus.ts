@@ -143,18 +143,18 @@ export const FOCUS = {
 		losses: NO_LOSSES,
 		changes: NO_CHANGES,
 	},
-	/** The RTT lifts the election timeout while a member lags behind. */
+	/** Lost messages raise the tuned election timeout again while a member lags behind. */
 	tuningSnapshots: {
 		members: 3,
 		tunes: true,
-		stormMicroseconds: 8 * SECOND,
-		electionTicks: 3,
+		stormMicroseconds: 40 * SECOND,
+		electionTicks: 10,
 		snapshotCount: 1,
 		catchUpEntries: 0,
 		checkpointMicroseconds: 100 * MILLISECOND,
-		network: { delayMicroseconds: 50_000, evenMicroseconds: 5_000, lossPercent: 2, snapshotMicroseconds: 50 * MILLISECOND, snapshotLossPercent: 0 },
+		network: { delayMicroseconds: 5_000, evenMicroseconds: 1_000, lossPercent: 2, snapshotMicroseconds: 50 * MILLISECOND, snapshotLossPercent: 0 },
 		disk: { ...HEALTHY_DISK, spoolFailPercent: 0, installFailPercent: 0 },
-		faults: { ...NO_FAULTS, partition: SECOND },
+		faults: { ...NO_FAULTS, partition: 15 * SECOND },
 		losses: NO_LOSSES,
 		changes: NO_CHANGES,
 	},

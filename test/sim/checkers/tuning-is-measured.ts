@@ -1,6 +1,6 @@
 /**
  * Checks that a leader lowers the election timeout only as far as the last second's measurements allow: four RTTs, and twice each voter's reported
- * silence and fsync time (raft/tuning/probes.ts), up to the configured timeout. Also checks that only the RTT lifts the timeout above that.
+ * silence and fsync time (raft/tuning/probes.ts), up to the configured timeout. Also checks that it proposes no longer one.
  * The tuner ignores a few slow probes, so the RTT is the shortest of a voter's recent ones.
  * RTTs are measured with the timestamps of the leader's own timing requests, so that a paused process does
  * not distort them.
@@ -24,8 +24,6 @@ interface Leadership {
 	readonly samples: Sample[];
 	/** The latest RTTs of each voter. */
 	readonly rtts: Map<Slot, readonly number[]>;
-	/** The longest RTT that RTTS_KEPT consecutive probes of a voter have all had. */
-	steadyRttMax: number;
 }
 
 interface Sample {
@@ -37,13 +35,10 @@ interface Sample {
 }
 
 const TICK_MILLISECONDS = 10;
-const MILLISECONDS_MAX = 5_000;
 /** The leader may have discarded samples older than WINDOW_TICKS. Samples newer than WAITING_TICKS may still be in Raft's mailbox. */
 const WINDOW_TICKS = 100;
 const WAITING_TICKS = 20;
 const RTTS_KEPT = 21;
-/** An RTT that is measured here can be this much too short, because the leader's timestamps are ten ticks apart. */
-const RTT_ERROR_TICKS = 11;
 
 export class TuningIsMeasured extends NoopObserver {
 	readonly #facts: MembershipFacts;
@@ -67,7 +62,7 @@ export class TuningIsMeasured extends NoopObserver {
 		}
 		const leadership = this.#leaderships.get(epoch);
 		if (leadership?.term !== term) {
-			this.#leaderships.set(epoch, { term, lastStamp: message.stamp, samples: [], rtts: new Map(), steadyRttMax: 0 });
+			this.#leaderships.set(epoch, { term, lastStamp: message.stamp, samples: [], rtts: new Map() });
 			return;
 		}
 		leadership.lastStamp = message.stamp;
@@ -84,9 +79,6 @@ export class TuningIsMeasured extends NoopObserver {
 				const { stamp, silence, fsync } = envelope.message;
 				const rtts = [...(leadership.rtts.get(envelope.from) ?? []), leadership.lastStamp - stamp].slice(-RTTS_KEPT);
 				leadership.rtts.set(envelope.from, rtts);
-				if (rtts.length === RTTS_KEPT) {
-					leadership.steadyRttMax = Math.max(leadership.steadyRttMax, Math.min(...rtts));
-				}
 				leadership.samples.push({
 					from: envelope.from,
 					at: leadership.lastStamp,
@@ -122,19 +114,18 @@ export class TuningIsMeasured extends NoopObserver {
 		const { lastStamp, samples } = this.#leaderships.get(member.epoch) ?? { lastStamp: 0, samples: [] };
 		for (const { from, at, needed } of samples) {
 			verify(
-				lastStamp - at < WAITING_TICKS || !this.#isVoter(from) || milliseconds >= Math.min(MILLISECONDS_MAX, TICK_MILLISECONDS * needed),
+				lastStamp - at < WAITING_TICKS || !this.#isVoter(from) || milliseconds >= TICK_MILLISECONDS * needed,
 				'tuning is measured',
 				() => `member ${member.slot} proposes an election timeout of ${milliseconds} ms, but the reply from member ${from} requires ${needed} ticks`,
 			);
 		}
 	}
 
-	#checkIncrease({ slot, epoch }: ObservedMember, milliseconds: number): void {
-		const rtt = (this.#leaderships.get(epoch)?.steadyRttMax ?? 0) + RTT_ERROR_TICKS;
+	#checkIncrease({ slot }: ObservedMember, milliseconds: number): void {
 		verify(
-			milliseconds <= Math.max(this.#configured(), this.#inEffect.get(epoch) ?? 0, 5 * rtt * TICK_MILLISECONDS),
+			milliseconds <= this.#configured(),
 			'tuning is measured',
-			() => `member ${slot} proposes an election timeout of ${milliseconds} ms, but no RTT has stayed above ${rtt} ticks`,
+			() => `member ${slot} proposes an election timeout of ${milliseconds} ms, which is longer than the configured one`,
 		);
 	}
 

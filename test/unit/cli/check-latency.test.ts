@@ -16,7 +16,7 @@ function link(milliseconds: number): { readonly what: string; readonly values: r
 test('cli: check latency: the slowest link determines the election timeout, within its bounds', () => {
 	assert.deepEqual(
 		[electionTimeoutFor([link(0.2)], FSYNC), electionTimeoutFor([link(0.2), link(80)], FSYNC), electionTimeoutFor([link(9_000)], FSYNC)],
-		[150, 410, 5_000],
+		[150, 410, 45_010],
 	);
 });
 

@@ -119,6 +119,6 @@ test('config: tuning: Raft uses short ticks only with auto', () => {
 		tickMilliseconds: 10,
 		electionTicks: 100,
 		heartbeatTicks: 10,
-		tuning: { electionTicksMin: 15, electionTicksMax: 500 },
+		tuning: { electionTicksMin: 15, electionTicksMax: 100 },
 	});
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { heartbeat, LoneMember } from '../../../paper/lone-member.ts';
 
-const CONFIG = { electionTicks: 100, heartbeatTicks: 10, checkQuorum: true, tuning: { electionTicksMin: 15, electionTicksMax: 500 } };
+const CONFIG = { electionTicks: 100, heartbeatTicks: 10, checkQuorum: true, tuning: { electionTicksMin: 15, electionTicksMax: 100 } };
 const FORMER = 2;
 const OTHER = 3;
 const MINUTE = 6_000;

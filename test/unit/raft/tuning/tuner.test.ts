@@ -6,8 +6,8 @@ import { tunedTiming } from '../../../../src/raft/tuning/timing.ts';
 import { type TimingReport, Tuner } from '../../../../src/raft/tuning/tuner.ts';
 import fc from '../../../support/fast-check.ts';
 
-/** 150 to 5000 ms. */
-const BOUNDS = { electionTicksMin: 15, electionTicksMax: 500 };
+/** 150 to 1000 ms. */
+const BOUNDS = { electionTicksMin: 15, electionTicksMax: 100 };
 const DEFAULT = 100;
 const QUICK: Omit<TimingReport, 'stamp'> = { silence: 0, fsync: 0, electionTicks: DEFAULT };
 const A = 2 as Slot;
@@ -62,14 +62,14 @@ test('raft: tuner: a higher RTT raises the timeout to five RTTs, within about a 
 });
 
 test("raft: tuner: a new leader's first probes do not count as the RTT on their own", () => {
-	const leader = new Leader();
+	const leader = new Leader(15);
 	leader.now = 100;
 	leader.receive(A, 90);
 	assert.equal(leader.propose(), null);
 });
 
 test('raft: tuner: the probes that one stall of a voter delays do not count as its RTT', () => {
-	const leader = new Leader();
+	const leader = new Leader(15);
 	leader.run(500);
 	for (let rtt = 90; rtt > 0; rtt -= 10) {
 		leader.receive(A, rtt);
@@ -77,82 +77,9 @@ test('raft: tuner: the probes that one stall of a voter delays do not count as i
 	assert.equal(leader.propose(), null);
 });
 
-test("raft: tuner: an RTT that all of a leader's probes have lifts the timeout above the configured one, after about twenty seconds", () => {
-	const leader = new Leader();
-	leader.run(2_000, { rtt: 49 });
-	assert.deepEqual(leader.proposals, []);
-	leader.run(100, { rtt: 49 });
-	assert.deepEqual(leader.proposals, [250]);
-});
-
-test('raft: tuner: a leader that is elected during congestion does not lift the timeout', () => {
-	for (const ticks of [400, 2_000]) {
-		const leader = new Leader();
-		leader.run(ticks, { rtt: 90 });
-		leader.run(6_000);
-		assert.ok(Math.max(...leader.proposals) <= DEFAULT, leader.proposals.join(' '));
-	}
-});
-
-test('raft: tuner: a voter that returns from a long outage over a congested link does not lift the timeout', () => {
-	const leader = new Leader();
-	leader.run(3_000);
-	leader.run(130_000, { voters: [A] });
-	leader.run(1_500, { voters: [B], rtt: 90 });
-	assert.equal(Math.max(...leader.proposals), DEFAULT);
-});
-
-test('raft: tuner: a new leader keeps a lifted timeout that the RTT still needs', () => {
-	const leader = new Leader(400);
-	leader.run(130_000, { rtt: 79 });
-	assert.deepEqual(leader.proposals, []);
-});
-
-test('raft: tuner: a rise of the RTT lifts the timeout above the configured one only once it has lasted ten to twenty minutes', () => {
-	const leader = new Leader();
-	leader.run(500);
-	leader.run(119_490, { rtt: 49 });
-	assert.deepEqual(leader.proposals, []);
-	leader.run(10, { rtt: 49 });
-	assert.deepEqual(leader.proposals, [250]);
-});
-
-test('raft: tuner: congestion does not lift the timeout when the fastest probe is forgotten', () => {
-	const leader = new Leader();
-	leader.run(10, { rtt: 2 });
-	for (let span = 0; span < 3; span++) {
-		leader.run(59_000, { rtt: 3 + span });
-		leader.run(1_200, { rtt: 89 });
-	}
-	assert.equal(Math.max(...leader.proposals), DEFAULT);
-});
-
-test('raft: tuner: the first fast probes end a lifted timeout', () => {
-	const leader = new Leader();
-	leader.run(2_500, { rtt: 79 });
-	leader.run(10);
-	assert.deepEqual(leader.proposals, [400, DEFAULT]);
-});
-
-test('raft: tuner: an RTT that only most probes have does not lift the timeout above the configured one', () => {
+test('raft: tuner: a long RTT raises the timeout only to the configured one', () => {
 	const leader = new Leader(15);
-	for (let round = 0; round < 10; round++) {
-		leader.run(190, { rtt: 49 });
-		leader.run(10);
-	}
-	assert.deepEqual(leader.proposals, [DEFAULT]);
-});
-
-test('raft: tuner: a lifted timeout returns to the configured one within ten seconds of the RTT, even while a voter is down', () => {
-	const leader = new Leader();
-	leader.run(2_500, { rtt: 79 });
-	leader.run(1_000, { voters: [A] });
-	assert.deepEqual(leader.proposals, [400, DEFAULT]);
-});
-
-test('raft: tuner: a long timeout that an earlier leader has left behind falls to the configured one in one step', () => {
-	const leader = new Leader(500);
-	leader.run(1_000);
+	leader.run(130_000, { rtt: 79 });
 	assert.deepEqual(leader.proposals, [DEFAULT]);
 });
 
