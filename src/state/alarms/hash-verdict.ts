@@ -26,7 +26,7 @@ export interface HashVerdict {
 	readonly isSplit: boolean;
 	/** Number of members whose hash was compared, including the local member. */
 	readonly compared: number;
-	/** Number of compared members that agree with the majority, or 0 if there is no majority. */
+	/** Number of compared members that agree with the majority. Without a majority, all of them if several were compared and none differs, or else 0. */
 	readonly equal: number;
 }
 
@@ -47,7 +47,8 @@ export function compareHashes(own: MemberHash, local: ReadPoint, others: readonl
 	const ahead = others
 		.filter(({ response }) => response.revision > local.revision || response.compactRevision > local.compactRevision)
 		.map(({ id }) => id);
-	const equal = (majority ?? []).filter((id) => !ahead.includes(id)).length;
+	const agreeing = majority ?? (groups.length === 1 && comparable.length > 1 ? groups.flat() : []);
+	const equal = agreeing.filter((id) => !ahead.includes(id)).length;
 	const isSplit = groups.length > 1 && majority === null;
 	return { corrupt: [...new Set([...differing, ...ahead])], isSplit, compared: comparable.length, equal };
 }

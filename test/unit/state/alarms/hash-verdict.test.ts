@@ -44,3 +44,8 @@ test('alarms: hashes: a member whose revision is too high for its applied index 
 	const others = [member('b', 1, { revision: 101 }), member('c', 7, { compactRevision: 11 })];
 	assert.deepEqual(compareHashes(OWN, LOCAL, others, 3).corrupt, ['b', 'c']);
 });
+
+test('alarms: hashes: members that agree are equal even without a majority, but one member alone is not', () => {
+	assert.deepEqual(compareHashes(OWN, LOCAL, [member('b', 1)], 4), { corrupt: [], isSplit: false, compared: 2, equal: 2 });
+	assert.equal(compareHashes(OWN, LOCAL, [], 4).equal, 0);
+});
