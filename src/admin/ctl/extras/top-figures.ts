@@ -18,7 +18,7 @@ import {
 } from '../../../status/client-load.ts';
 import { entriesBehind } from '../../../status/follower-stats.ts';
 import { groupBy } from '../../../status/group-by.ts';
-import { titleIn, titleOf } from '../../../status/member-title.ts';
+import { isUnstarted, titleIn, titleOf } from '../../../status/member-title.ts';
 import { type MethodRate, methodRatesOf, type Quantiles, secondsOf, shortName, totalRateOf } from '../../../status/method-rates.ts';
 import { leaderOf, type StreamState } from '../../../status/stream-state.ts';
 import { busiestThread } from '../../../status/thread-load.ts';
@@ -28,6 +28,8 @@ export interface TopMember {
 	readonly role: string;
 	/** True if the member is not responding, so its figures are out of date. If it is down or stays silent, its rates and memory are 0. */
 	readonly isStale: boolean;
+	/** True if the member was added, but has never run. */
+	readonly isUnstarted: boolean;
 	/** RTT from the leader over the last minute. Null for the leader, or if unknown. */
 	readonly trip: Quantiles | null;
 	/** The time from the leader sending entries to this member acknowledging that it has fsynced them. */
@@ -141,6 +143,7 @@ function memberOf(member: MemberRow, leader: MemberRow | null, scrapes: StreamSt
 		name: titleOf(member),
 		role: member.learner ? 'learner' : (state?.role ?? 'unknown'),
 		isStale,
+		isUnstarted: isUnstarted(member),
 		trip: link === undefined || link.count === 0 ? null : { p50: link.p50, p99: link.p99 },
 		acknowledged: ackLatencies(scrapes.get(leader?.id ?? '') ?? []).get(id) ?? null,
 		flush: quantilesOf(own, 'etcd_disk_wal_fsync_duration_seconds'),

@@ -94,7 +94,7 @@ function headline({ at, cluster, leader, term, members, revision }: TopFigures):
 
 const MEMBER_COLUMNS: readonly Column<TopMember>[] = [
 	{ title: 'NAME', cell: ({ name }) => escapeControls(name) },
-	{ title: 'ROLE', cell: ({ role, isStale }) => (isStale ? `${role}, silent` : role) },
+	{ title: 'ROLE', cell: showRole },
 	{ title: 'RTT ms', isNumber: true, cell: ({ trip }) => showQuantiles(trip) },
 	{ title: 'ACK ms', isNumber: true, cell: ({ acknowledged }) => showQuantiles(acknowledged) },
 	{ title: 'FSYNC ms', isNumber: true, cell: ({ flush }) => showQuantiles(flush) },
@@ -117,7 +117,7 @@ function showBusiestThread({ busiestThread: thread }: TopMember): string {
 
 function showStoreSize({ storeBytes, quotaBytes }: TopMember): string {
 	const full = quotaBytes > 0 ? ` (${((100 * storeBytes) / quotaBytes).toFixed(0)} %)` : '';
-	return `${showSize(storeBytes)}${full}`;
+	return storeBytes === 0 ? '–' : `${showSize(storeBytes)}${full}`;
 }
 
 const METHOD_COLUMNS: readonly Column<TopMethod>[] = [
@@ -153,4 +153,11 @@ const TRACE_CHARACTERS = 8;
 
 function showQuantiles(quantiles: Quantiles | null): string {
 	return quantiles === null ? '–' : `${showMs(quantiles.p50)} / ${showMs(quantiles.p99)}`;
+}
+
+function showRole({ role, isStale, isUnstarted }: TopMember): string {
+	if (isUnstarted) {
+		return role === 'learner' ? 'learner, not started' : 'not started';
+	}
+	return isStale ? `${role}, silent` : role;
 }
