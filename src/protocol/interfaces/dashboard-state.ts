@@ -246,6 +246,8 @@ export interface MemberState {
 	readonly id: string;
 	readonly version: string;
 	readonly startedAt: number;
+	/** When the report was made. Like all times in the report, it is on this member's clock. A member of 0.9.0 does not send it. */
+	readonly reportedAt?: number;
 	readonly role: 'follower' | 'pre_candidate' | 'candidate' | 'leader';
 	readonly term: number;
 	/** Empty if no leader is known. */

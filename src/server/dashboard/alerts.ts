@@ -6,6 +6,7 @@
 import { SLOW_RTT_MILLISECONDS } from '../../base/limits.ts';
 import { showAge, showMs } from '../../base/text/quantities.ts';
 import type { Alert, ElectionState, LinkState, MemberRow, MemberState, SlowCause } from '../../protocol/interfaces/dashboard-state.ts';
+import { nowAt } from '../../status/member-clock.ts';
 import { isUnstarted, listOf, titleIn, titleOf } from '../../status/member-title.ts';
 import type { Scrapes } from './alert-metrics.ts';
 import { inOrder } from './alert-order.ts';
@@ -82,7 +83,7 @@ export function findAlerts({ members, causes: measured, floods, scrapes, now }: 
 			members.filter(({ id }) => !outages.some(({ member }) => member === id)),
 		),
 		...reversedLinks(members),
-		...frequentElections(states, now),
+		...frequentElections(fresh, now),
 		...fresh.flatMap((member) => certificateAlerts(member, scrapes.get(member.id)?.at(-1)?.samples ?? new Map(), now)),
 		...exposure(fresh),
 		...membershipAlerts(members),
@@ -395,13 +396,13 @@ function highRtt(states: readonly MemberState[], causes: readonly SlowCause[], n
 }
 
 /** Planned transfers do not count. A member that missed the announcement of a transfer lists its election without the reason. */
-function frequentElections(states: readonly MemberState[], now: number): readonly Alert[] {
-	const planned = new Set(
-		states.flatMap(({ elections }) => elections.filter(({ transfer }) => PLANNED_TRANSFERS.has(transfer)).map(({ term }) => term)),
-	);
-	const recent = states.map(({ elections }) =>
-		elections.filter(({ term, at, cause }) => cause !== 'boot' && !planned.has(term) && now - at < CHANGES_MINUTES * MILLISECONDS_PER_MINUTE),
-	);
+function frequentElections(fresh: readonly MemberRow[], now: number): readonly Alert[] {
+	const all = fresh.flatMap(({ state }) => state?.elections ?? []);
+	const planned = new Set(all.filter(({ transfer }) => PLANNED_TRANSFERS.has(transfer)).map(({ term }) => term));
+	const recent = fresh.map((member) => {
+		const since = nowAt(member, now) - CHANGES_MINUTES * MILLISECONDS_PER_MINUTE;
+		return (member.state?.elections ?? []).filter(({ term, at, cause }) => cause !== 'boot' && !planned.has(term) && at > since);
+	});
 	const changes = Math.max(0, ...recent.map(({ length }) => length));
 	if (changes < CHANGES_MAX) {
 		return [];

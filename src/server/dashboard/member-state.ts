@@ -176,6 +176,7 @@ export class OwnState {
 			id: memberId,
 			version: QUORATE_VERSION,
 			startedAt: this.#startedAt,
+			reportedAt: Date.now(),
 			role: worker.leaderView.role,
 			term: raft.term,
 			leader: idOf(raft.leader),

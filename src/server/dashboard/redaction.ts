@@ -12,6 +12,7 @@ const SHOWN_FIELDS = [
 	'id',
 	'version',
 	'startedAt',
+	'reportedAt',
 	'role',
 	'term',
 	'leader',

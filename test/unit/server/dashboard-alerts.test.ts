@@ -275,3 +275,14 @@ test('dashboard alerts: a migration raises an alert only while it cannot follow 
 	const namesWith = (lag: number | null) => namesOf([row('a', { role: 'leader', migration: { ...migration, lag } })]);
 	assert.deepEqual([namesWith(0), namesWith(null)], [[], ['migrationInterrupted']]);
 });
+
+test("dashboard alerts: the age of an election is measured on its reporter's clock", () => {
+	const hourMs = 3_600_000;
+	const names = ({ aheadMs, agoMs }: { readonly aheadMs: number; readonly agoMs: number }): readonly string[] => {
+		const reportedAt = NOW + aheadMs;
+		const elections = [1, 2, 3, 4].map((term) => ({ term, leader: 'a', at: reportedAt - agoMs, leaderlessMs: 100, cause: 'silence' as const }));
+		return namesOf([row('a'), row('b', { reportedAt, elections })]);
+	};
+	assert.deepEqual(names({ aheadMs: hourMs, agoMs: hourMs }), []);
+	assert.deepEqual(names({ aheadMs: -hourMs, agoMs: 1_000 }), ['etcdHighNumberOfLeaderChanges']);
+});

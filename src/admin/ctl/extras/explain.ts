@@ -1,6 +1,7 @@
 /** The `explain` command: breaks down the latency of the slowest request, or of one selected by its key or trace ID. */
 import type { ClusterState, SlowLists } from '../../../protocol/interfaces/dashboard-state.ts';
 import { hiddenNote, type MemberCall, slowestOf } from '../../../status/client-load.ts';
+import { nowAt } from '../../../status/member-clock.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { Terminal } from '../terminal.ts';
 import { optionalArgument, wantsJson } from './arguments.ts';
@@ -25,8 +26,7 @@ export async function explain(context: Context): Promise<void> {
 	// Read /debug/slow first, because it fails if the user lacks permission. The cluster state would just omit the slow requests.
 	const own = await memberJson<SlowLists>(context.session, { path: '/debug/slow' });
 	const state = await clusterState(context.session);
-	const known = [...slowestOf(state.members, 'hour'), ...slowestOf(state.members, 'minute'), ...callsOf(own, state)];
-	const recent = uniqueOf(known).filter(({ at, milliseconds }) => state.at - at - milliseconds <= since);
+	const recent = recentCalls(state, own, since);
 	const found = recent.filter((call) => wanted === '' || matches(call, wanted)).sort((a, b) => b.milliseconds - a.milliseconds);
 	const problems = problemsOf(state);
 	const hidden = hiddenNote(state.members);
@@ -62,9 +62,14 @@ async function show({ session, out }: Context, wanted: string, found: readonly M
 	}
 }
 
-function callsOf({ minute, hour }: SlowLists, { members }: ClusterState): readonly MemberCall[] {
-	const self = members.find(({ isSelf }) => isSelf);
-	return [...minute, ...hour].map((call) => ({ ...call, member: self?.name ?? '' }));
+/** Returns the requests that ended in the last `sinceMs`. `own` has the full lists of the member that sent `state`. */
+export function recentCalls(state: ClusterState, own: SlowLists, sinceMs: number): readonly MemberCall[] {
+	const recent = state.members.flatMap((member) => {
+		const unreported = member.isSelf ? [...own.minute, ...own.hour].map((call) => ({ ...call, member: member.name })) : [];
+		const known = [...slowestOf([member], 'hour'), ...slowestOf([member], 'minute'), ...unreported];
+		return known.filter(({ at, milliseconds }) => nowAt(member, state.at) - at - milliseconds <= sinceMs);
+	});
+	return uniqueOf(recent);
 }
 
 function uniqueOf(calls: readonly MemberCall[]): readonly MemberCall[] {
