@@ -266,3 +266,17 @@ test('dashboard: keys: an idle page reads no keys', async () => {
 	};
 	await becomes(readsInInterval, 0);
 });
+
+test('dashboard: keys: keys that do not fit into a URL are shortened, and a list that they cut short is marked as incomplete', async () => {
+	const { member, page, open } = scene();
+	// The first response ends between the last two keys, which share 20 KB.
+	for (const start of ['1', '2', '3', '4', '5', '6']) {
+		await member.client.put(`/long/${Math.min(Number(start), 5)}${'k'.repeat(20_000)}${start}${'k'.repeat(1_100_000)}`, 'v');
+	}
+	await member.client.put('/long/', 'v');
+	await open('prefix=/long/');
+	await shows(page.locator('[data-rows]'), 'Incomplete: 6 rows so far');
+	await page.getByText('a key or prefix is too long for the dashboard').waitFor();
+	assert.equal(await page.locator('.key-row[href]').count(), 1);
+	assert.ok((await page.locator('.key-rows').innerHTML()).length < 10_000, 'the rows hold only the start of each name');
+});

@@ -2,6 +2,7 @@
 import { request } from './request.ts';
 
 const HTTP_FORBIDDEN = 403;
+const HTTP_HEADERS_TOO_LARGE = 431;
 const PERMISSION_DENIED = 'permission denied';
 const PERMISSION_HINT = 'Permission denied for the current user. Enter a prefix that this user can read, such as /app/.';
 
@@ -29,6 +30,9 @@ export function parseResponse<T extends object>(status: number, text: string): T
 	}
 	if (status === HTTP_FORBIDDEN && text.includes(PERMISSION_DENIED)) {
 		return PERMISSION_HINT;
+	}
+	if (status === HTTP_HEADERS_TOO_LARGE) {
+		return 'a key or prefix is too long for the dashboard: use quorate ctl get';
 	}
 	return errorTextOf(status, text);
 }

@@ -2,7 +2,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { showBytes } from '../../../base/text/quantities.ts';
 import type { KeyTotal, ListedRow } from '../../../protocol/interfaces/key-browser.ts';
-import { folderOf, showName } from './bytes.ts';
+import { type Bytes, folderOf, showName, withoutLastCharacter } from './bytes.ts';
 import { isLoading, type Model, PAGE_ROWS } from './model.ts';
 import { hrefOf, type Place, placeAt, withKey } from './place.ts';
 
@@ -12,6 +12,9 @@ const ROW_PIXELS = 30;
 const SPARE_ROWS = 10;
 /** A name that does not fit loses its middle, because generated names often differ only at the end. */
 const KEPT_END_CHARACTERS = 12;
+/** A longer key does not fit into the URL of a request. Its row has no link and only the start of its name, or such rows would freeze the page. */
+const LINKED_BYTES_MAX = 12 * 1_024;
+const UNLINKED_SHOWN_BYTES = 256;
 
 export function showCount(count: number, noun: string, plural = `${noun}s`): string {
 	return `${count.toLocaleString('en-US')} ${count === 1 ? noun : plural}`;
@@ -49,15 +52,14 @@ export function Rows({ model, place }: { readonly model: Model; readonly place: 
 
 function Row({ row, place }: { readonly row: ListedRow; readonly place: Place }) {
 	const key = row.kind === 'folder' && place.keyspace === 'v2' ? `${row.key}/` : row.key;
-	const name = showName(key.slice(folderOf(place.prefix).length)) || '(this prefix)';
+	const isLinked = key.length <= LINKED_BYTES_MAX;
+	const rest = key.slice(folderOf(place.prefix).length);
+	const name = isLinked ? showName(rest) || '(this prefix)' : `${showName(withoutLastCharacter(rest.slice(0, UNLINKED_SHOWN_BYTES)))}…`;
 	const characters = [...name];
 	return (
 		<a
 			class={`key-row ${row.kind === 'folder' ? 'folder' : ''}`}
-			href={hrefOf(row.kind === 'folder' ? placeAt(place.keyspace, key) : withKey(place, key))}
-			title={
-				row.kind === 'key' ? `${showName(key)}\nmodified at ${place.keyspace === 'v3' ? 'revision' : 'index'} ${row.modRevision}` : showName(key)
-			}
+			{...(isLinked ? linkOf(row, key, place) : { title: `A name of ${showBytes(key.length)} is too long to open here. Use quorate ctl get.` })}
 			data-name={name}
 			{...(row.kind === 'key' && key === place.key ? { 'aria-current': 'true' as const } : {})}
 		>
@@ -65,10 +67,19 @@ function Row({ row, place }: { readonly row: ListedRow; readonly place: Place })
 				<span>{characters.slice(0, -KEPT_END_CHARACTERS).join('')}</span>
 				<span>{characters.slice(-KEPT_END_CHARACTERS).join('')}</span>
 			</span>
+			{!isLinked && <span class="tag">too long</span>}
 			{row.isExpiring && <span class="tag">{place.keyspace === 'v3' ? 'lease' : 'TTL'}</span>}
 			<span class="figures">{row.kind === 'key' ? showBytes(row.valueBytes) : row.total === null ? '' : showTotal(row.total)}</span>
 		</a>
 	);
+}
+
+function linkOf(row: ListedRow, key: Bytes, place: Place): { readonly href: string; readonly title: string } {
+	if (row.kind === 'folder') {
+		return { href: hrefOf(placeAt(place.keyspace, key)), title: showName(key) };
+	}
+	const modified = `modified at ${place.keyspace === 'v3' ? 'revision' : 'index'} ${row.modRevision}`;
+	return { href: hrefOf(withKey(place, key)), title: `${showName(key)}\n${modified}` };
 }
 
 function showTotal({ keys, bytes, isWhole }: KeyTotal): string {
