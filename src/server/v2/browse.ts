@@ -63,7 +63,7 @@ function serve({ request, response, worker, authorizer }: Exchange, path: Uint8A
 	}
 	authorizer.admit(request, response, { path, recursive: false, write: false }, (admission) => {
 		if (!admission.ok) {
-			if (admission.busy || request.headers.authorization === undefined) {
+			if (admission.busy || admission.prompts === true || request.headers.authorization === undefined) {
 				refuseKeys(target, admission);
 			} else {
 				// After a 401, the browser would discard the password with which it has opened the dashboard. The audit entry is that of a 401.

@@ -95,10 +95,10 @@ export function sendJson({ response, clusterId }: ReplyTarget, value: unknown, s
 type Refused = Extract<Admission, { ok: false }>;
 
 /** Denies access to a key, with errorCode 110. */
-export function refuseKeys(target: ReplyTarget, { busy }: Refused): void {
+export function refuseKeys(target: ReplyTarget, { busy, prompts }: Refused): void {
 	if (busy) {
 		sendKeyError(target, { error: 'raft_internal', cause: CODES.too_many_requests.text, status: TOO_MANY_REQUESTS });
-	} else if (isFromScript(target.response.req) && target.response.req.headers.authorization !== undefined) {
+	} else if (prompts !== true && isFromScript(target.response.req) && target.response.req.headers.authorization !== undefined) {
 		// After a 401, a browser discards its password, which would log a user without v2 keys out of the dashboard.
 		sendKeyError(target, { error: 'unauthorized', cause: INSUFFICIENT, status: FORBIDDEN });
 	} else {

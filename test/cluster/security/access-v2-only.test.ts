@@ -145,6 +145,23 @@ test("only v2 auth: the audit log has the keys and the refusals of the dashboard
 	);
 });
 
+test('only v2 auth: a dashboard that needs no login prompts for a v2 user, and again after a wrong password', async () => {
+	const responseTo = async ({ clientUrl }: Member, login: string | null, client = 'dashboard'): Promise<string> => {
+		const headers = { 'quorate-client': client, ...(login === null ? {} : { Authorization: `Basic ${btoa(login)}` }) };
+		const response = await fetch(`${clientUrl}/v2/dashboard/keys?prefix=${btoa('/dir/')}`, { headers });
+		await response.text();
+		return `${response.status} ${response.headers.has('WWW-Authenticate')}`;
+	};
+	const revoke = { role: 'guest', revoke: { kv: { read: ['/*'] } } };
+	const asRoot = { Authorization: `Basic ${btoa('root:right')}`, 'Content-Type': 'application/json' };
+	await (await fetch(`${likeEtcd.clientUrl}/v2/auth/roles/guest`, { method: 'PUT', headers: asRoot, body: JSON.stringify(revoke) })).text();
+	assert.equal(await responseTo(likeEtcd, null), '401 true');
+	assert.equal(await responseTo(likeEtcd, 'root:wrong'), '401 true');
+	assert.equal(await responseTo(likeEtcd, 'root:right'), '200 false');
+	assert.equal(await responseTo(likeEtcd, null, 'other'), '401 false');
+	assert.equal(await responseTo(member, 'root:wrong'), '403 false');
+});
+
 test('only v2 auth: --enable-v2=false does not open the v3 keys, but the option that the refusal names does', async () => {
 	const range = [['POST /v3/kv/range', KEY]];
 	const found: unknown[] = [];

@@ -14,7 +14,7 @@ import { ANONYMOUS, type Identity } from '../../../state/auth/identity.ts';
 import { isV2AuthEnabled, readUser } from '../../../state/v2/auth/auth-tree.ts';
 import { GUEST, type KeyAccess, mayAccess, mayAdminister } from '../../../state/v2/auth/permissions.ts';
 import type { Credentials } from '../../auth/credentials.ts';
-import { type HttpUsers, isToken } from '../../auth/http-users.ts';
+import { type HttpUsers, isFromScript, isToken } from '../../auth/http-users.ts';
 import { V2_NAMESPACE } from '../../auth/v2-root.ts';
 import { BASIC_CHALLENGE, parseBasic } from '../../http/basic-credentials.ts';
 import { addressOf, clientNameOf, issuerNamesOf, secureSocketOf } from '../../http/connection-caller.ts';
@@ -51,8 +51,11 @@ export type Admission =
 	 * reports whether the users and roles still allow it.
 	 */
 	| { readonly ok: true; readonly user: Uint8Array; readonly identity: Identity; readonly isCurrent: () => boolean }
-	/** `busy` means that the password was not checked, because too many checks are in progress or too many logins have failed. */
-	| { readonly ok: false; readonly busy: boolean };
+	/**
+	 * `busy` means that the password was not checked, because too many checks are in progress or too many logins have failed. `prompts` means that the
+	 * response must be a 401, which makes a browser prompt for a password.
+	 */
+	| { readonly ok: false; readonly busy: boolean; readonly prompts?: true };
 
 const REFUSED: Admission = { ok: false, busy: false };
 const BUSY: Admission = { ok: false, busy: true };
@@ -106,7 +109,7 @@ export class V2Authorizer {
 			if (user === GUEST && !this.#options.anonymousAccess) {
 				response.setHeader('WWW-Authenticate', BASIC_CHALLENGE);
 			}
-			done(may ? { ok: true, user, identity: ANONYMOUS, isCurrent } : REFUSED);
+			done(may ? { ok: true, user, identity: ANONYMOUS, isCurrent } : user === GUEST ? this.#refuseUnknown(request, response) : REFUSED);
 		};
 		const header = request.headers.authorization ?? '';
 		if (header === '') {
@@ -134,9 +137,18 @@ export class V2Authorizer {
 			if (code === CODES.ok.code && this.#ports.worker.reader.read((view) => readUser(view, basic.name))?.hash === attempt.storedHash) {
 				authorize(basic.name, attempt.storedHash);
 			} else {
-				done(code === CODES.too_many_requests.code ? BUSY : REFUSED);
+				done(code === CODES.too_many_requests.code ? BUSY : this.#refuseUnknown(request, response));
 			}
 		});
+	}
+
+	/** Refuses the guest or a wrong password. If the dashboard itself requires no login, only this challenge lets its user log in for v2 keys. */
+	#refuseUnknown(request: IncomingMessage, response: ServerResponse): Admission {
+		if (!isFromScript(request) || !this.#options.anonymousAccess || this.#ports.v3Users.isAuthEnabled) {
+			return REFUSED;
+		}
+		response.setHeader('WWW-Authenticate', BASIC_CHALLENGE);
+		return { ok: false, busy: false, prompts: true };
 	}
 
 	/** True if an event may be sent to a watcher that was admitted earlier. The event must already have been read from the store. */
