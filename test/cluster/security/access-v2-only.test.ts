@@ -139,10 +139,9 @@ test("only v2 auth: the audit log has the keys and the refusals of the dashboard
 	await member.start();
 	const lines = readFileSync(AUDIT_LOG, 'utf8').split('\n');
 	const entries = lines.filter((line) => line.includes('/v2/dashboard/')).map((line) => JSON.parse(line));
-	assert.deepEqual(
-		entries.map(({ user, keys, allowed }) => `${user} ${keys[0]?.key} ${allowed}`),
-		['root /dir/k true', 'root /dirs/ true', 'web /dir/k false', 'web /dirs/ false'],
-	);
+	// Each API worker writes its own entries, so their order varies.
+	const logged = entries.map(({ user, keys, allowed }) => `${user} ${keys[0]?.key} ${allowed}`).sort();
+	assert.deepEqual(logged, ['root /dir/k true', 'root /dirs/ true', 'web /dir/k false', 'web /dirs/ false']);
 });
 
 test('only v2 auth: a dashboard that needs no login prompts for a v2 user, and again after a wrong password', async () => {
