@@ -2,11 +2,9 @@
  * `npm run bench -- conditions`: compares this build with etcd and the last release on real networks and disks, and emulates more
  * cores. Each case has its own result file.
  */
-import { copyFileSync, mkdirSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { ETCD_VERSION } from '../../test/support/from-etcd/etcd-from-go.ts';
 import { keysOf, parseOptions, someOf } from '../harness/options.ts';
-import { type Report, resultPath, setUp } from '../harness/report.ts';
+import { type Report, setUp } from '../harness/report.ts';
 import { secondsOf } from '../harness/session.ts';
 import { RUN_OPTIONS, RUNS, type RunOptions, type SelectedCase, selectCases } from '../runner/case.ts';
 import { runCases } from '../runner/run-cases.ts';
@@ -14,11 +12,6 @@ import { COMPARED } from '../runner/systems.ts';
 import { CASES, type CaseName } from './cases.ts';
 
 const OPTIONS = { cases: someOf(keysOf(CASES)), ...RUN_OPTIONS };
-
-/** The last complete measurement of a case. */
-export function recordOf(name: string): string {
-	return resultPath(`conditions/${name}`);
-}
 
 export async function benchConditions(args: readonly string[]): Promise<void> {
 	const options = parseOptions('conditions [options]     most cases need root, gcc and ip', OPTIONS, args);
@@ -28,9 +21,7 @@ export async function benchConditions(args: readonly string[]): Promise<void> {
 		report.progress.print(`${each.name} took ${Math.round(await secondsOf(() => runCases([each], options, report)))} s`);
 		report.finish();
 		if (isComplete(each, options, report)) {
-			mkdirSync(dirname(recordOf(each.name)), { recursive: true });
-			copyFileSync(report.path, recordOf(each.name));
-			console.log(`recorded in ${recordOf(each.name)}`);
+			report.record(each.name);
 		}
 	}
 }

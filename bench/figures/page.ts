@@ -1,7 +1,7 @@
 /** Puts the recorded figures between the markers of the README and the performance page. tidy/figures.test.ts checks that both are current. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { CaseName } from '../conditions/cases.ts';
-import { recordOf } from '../conditions/command.ts';
+import { recordOf } from '../harness/report.ts';
 import { coresChart, coresLines, scalingLines } from './cores.ts';
 import { PUBLISHED_CASES } from './rows.ts';
 import { headlineLines, latencyChart, PAGE, type RecordedCase, sectionLines, sourceLines } from './tables.ts';

@@ -1,6 +1,6 @@
 /** One invocation of a benchmark: builds the programs, alternates the runs, prints their figures and verdicts, and writes the result file. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { buildDriver } from '../../test/support/loads/driver.ts';
 import { describeMachine, type Machine } from './machine.ts';
@@ -20,6 +20,11 @@ interface Verdict {
 
 export function resultPath(name: string): string {
 	return `bench/results/${name}.json`;
+}
+
+/** The last complete measurement of a case, from which the published figures are written. */
+export function recordOf(name: string): string {
+	return resultPath(`conditions/${name}`);
 }
 
 /** Builds the load generator and the product, and creates the data root. Without a `path`, the result file is named by the time and the commit. */
@@ -90,6 +95,13 @@ export class Report {
 	save(fields: object = {}): void {
 		mkdirSync(dirname(this.path), { recursive: true });
 		writeFileSync(this.path, serialize(Object.assign(this.#content, fields)));
+	}
+
+	/** Makes the saved result file the record of the case `name`. */
+	record(name: string): void {
+		mkdirSync(dirname(recordOf(name)), { recursive: true });
+		copyFileSync(this.path, recordOf(name));
+		this.progress.print(`recorded in ${recordOf(name)}`);
 	}
 
 	/** Each attachment is written next to the result file, with its key as the extension. */

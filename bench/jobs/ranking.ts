@@ -1,30 +1,40 @@
 /** Ranks the jobs by their ratios to a reference system, and computes the geometric means. Pure. */
-import { ratiosOf, type Samples, spread, valuesOf } from '../harness/results.ts';
-import { aligned, type Figure, showNumber, sum } from '../harness/sample.ts';
+import { grouped, ratiosOf, type Samples, type Series, spread, valuesOf } from '../harness/results.ts';
+import { aligned, showNumber, sum } from '../harness/sample.ts';
 
-const GROUPS = { 'v2 jobs': (job: string) => job.startsWith('v2-'), 'other jobs': (job: string) => !job.startsWith('v2-') };
-
-/** The first system is the reference. A job's rank is the highest median ratio of any other system's time to that of the reference. */
+/** The first system is the reference. */
 export function rankingOf(results: Samples, systems: readonly string[]): string {
 	const [reference = '', ...others] = systems;
-	const ratio = (step: string, system: string, figure: Figure): number =>
-		spread(ratiosOf(results, { step, system, figure }, { step, system: reference, figure })).median;
-	const worst = (step: string): number => Math.max(0, ...others.map((system) => ratio(step, system, 'time')));
-	const jobs = [...new Set(results.samples.map(({ step }) => step))].sort((a, b) => worst(b) - worst(a));
+	const jobs = rankedJobs(results, systems);
 	const meansOf = (steps: readonly string[]): readonly string[] =>
 		(['time', 'cpuTime'] as const).flatMap((figure) =>
-			others.map((system) => showNumber(geometricMean(steps.map((step) => ratio(step, system, figure))))),
+			others.map((system) => showNumber(geometricMean(steps.map((step) => medianRatio(results, { step, system, figure }, reference))))),
 		);
 	const timesOf = (step: string): readonly string[] =>
 		systems.map((system) => showNumber(spread(valuesOf(results, { step, system, figure: 'time' })).median));
-	const means = Object.entries(GROUPS).flatMap(([group, includes]) => {
-		const steps = jobs.filter(includes);
-		return steps.length === 0 || others.length === 0 ? [] : [[`geometric mean of ${steps.length} ${group}`, ...meansOf(steps)]];
-	});
+	const means = others.length === 0 ? [] : groupsOf(jobs).map(([group, steps]) => [`geometric mean of ${steps.length} ${group}`, ...meansOf(steps)]);
 	const heading = [`ratios to ${reference}`, ...others, ...others.map((system) => `CPU ${system}`), ...systems.map((system) => `ms ${system}`)];
 	return aligned([heading, ...jobs.map((step) => [step, ...meansOf([step]), ...timesOf(step)]), [], ...means]);
 }
 
-function geometricMean(values: readonly number[]): number {
+/** Worst first. A job's rank is the highest median ratio of any other system's time to that of the first system. */
+export function rankedJobs(results: Samples, [reference = '', ...others]: readonly string[]): readonly string[] {
+	const worst = (step: string): number => Math.max(0, ...others.map((system) => medianRatio(results, { step, system, figure: 'time' }, reference)));
+	const jobs = [...new Set(results.samples.map(({ step }) => step))];
+	const ranks = jobs.map((job) => ({ job, ratio: worst(job) }));
+	return ranks.sort((a, b) => b.ratio - a.ratio).map(({ job }) => job);
+}
+
+/** The v2 jobs come first, as a group of their own, because they compare with another version of etcd. */
+export function groupsOf(jobs: readonly string[]): readonly (readonly [string, readonly string[]])[] {
+	const groups = grouped(jobs, (job) => (job.startsWith('v2-') ? 'v2 jobs' : 'other jobs'));
+	return groups.toSorted(([a], [b]) => b.localeCompare(a));
+}
+
+export function medianRatio(results: Samples, series: Series, reference: string): number {
+	return spread(ratiosOf(results, series, { ...series, system: reference })).median;
+}
+
+export function geometricMean(values: readonly number[]): number {
 	return Math.exp(sum(values.map(Math.log)) / values.length);
 }
