@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http2';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -179,7 +180,7 @@ describe('clients: quorate ctl: processes', WITHIN, () => {
 		const relay = await Relay.open(member.clientUrl);
 		t.after(() => relay.close());
 		const { holder, running } = await lockWithChildren(['cut', '--ttl=5', `--endpoints=${relay.url}`]);
-		relay.freeze();
+		relay.cut();
 		await prepare('lock', 'cut', 'true');
 		assert.deepEqual([running(), await holder.failure()], [[], 1]);
 		assert.match(holder.stderr, /its lease could not be renewed in time/);
@@ -201,6 +202,27 @@ describe('clients: quorate ctl: processes', WITHIN, () => {
 		await holder.lines(1);
 		relay.freeze();
 		assert.deepEqual([(await once(holder.child, 'exit'))[0], holder.stderr], [0, '']);
+	});
+
+	test('a lock is kept if the RTT to both endpoints jumps to 1.3 s', async (t) => {
+		const relays = await Promise.all([Relay.open(member.clientUrl), Relay.open(member.clientUrl)]);
+		t.after(() => Promise.all(relays.map((relay) => relay.close())));
+		const endpoints = relays.map(({ url }) => url).join();
+		const holder = new CtlProcess(['lock', 'slow', '--ttl=5', `--endpoints=${endpoints}`, '--', 'sh', '-c', 'echo began; sleep 7']);
+		await holder.lines(1);
+		for (const relay of relays) {
+			relay.delayMilliseconds = 1_300;
+		}
+		assert.deepEqual([(await once(holder.child, 'exit'))[0], holder.stderr], [0, '']);
+	});
+
+	test('lease keep-alive leaves a first endpoint that hangs after the handshake', async (t) => {
+		const silent = createServer().on('stream', (stream) => stream.on('error', () => {}));
+		await once(silent.listen(0, '127.0.0.1'), 'listening');
+		t.after(() => silent.close());
+		const [, id] = (await ctl(['lease', 'grant', '60'])).stdout.split(' ');
+		const { stdout } = await ctl(['lease', 'keep-alive', '--once', id, `--endpoints=127.0.0.1:${silent.address().port},${member.clientUrl}`]);
+		assert.equal(stdout, `lease ${id} keepalived with TTL(60)\n`);
 	});
 
 	test('after SIGTERM, lock ends all descendants before it releases the lock', async () => {

@@ -105,11 +105,6 @@ export async function renew(session: Session, id: Long, timeoutMs = session.comm
 	return responseOf(response, await channel.keepAlive(request.encode({ ID: id }).finish(), session.callOptions(timeoutMs)));
 }
 
-/** The fraction of a lease's remaining time that one renewal may take. A hung member must leave time to try the next one, if there is one. */
-export async function attemptShareOf(session: Session): Promise<number> {
-	return (await session.endpoints()).length > 1 ? 1 / 3 : 1;
-}
-
 export function withRaw<Message>(raw: RpcResponse<Message>): WithRaw<Message> {
 	return { ...raw.message, raw };
 }

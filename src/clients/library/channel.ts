@@ -5,6 +5,7 @@
 import type { ConnectionOptions } from 'node:tls';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { type Call, type CallOptions, Connection } from './connection.ts';
+import { hedged } from './hedged.ts';
 import { ReplayedCall } from './replayed-call.ts';
 import { GRPC, isForAnotherMember, isMissingLogin, isOldAuthRevision, isStaleLogin, RpcError } from './rpc-error.ts';
 
@@ -41,6 +42,12 @@ interface Attempts {
 	oldRevisionsLeft: number;
 }
 
+interface Renewed {
+	readonly response: Uint8Array;
+	/** Set if a spare connection has responded first. */
+	readonly by?: { readonly at: number; readonly connection: Connection };
+}
+
 export class Channel {
 	readonly endpoints: readonly string[];
 	readonly #options: ChannelOptions;
@@ -49,6 +56,8 @@ export class Channel {
 	#connection: Connection | null = null;
 	/** Connections that were in use before a failover. They may still have calls in flight. */
 	#retired: readonly Connection[] = [];
+	/** The connections for hedged renewals, by the index of their endpoint. All leases share them. */
+	readonly #spares = new Map<number, Connection>();
 	#token: Promise<string> | null = null;
 	#closed = false;
 
@@ -78,20 +87,25 @@ export class Channel {
 		return new ReplayedCall(await open(), (error) => (mayRetry(error, attempts) ? open() : Promise.reject(error)));
 	}
 
-	/** Renews a lease on a new stream, and returns the response. A member without a leader rejects the stream, which causes a failover. */
-	async keepAlive(request: Uint8Array, options: CallOptions): Promise<Uint8Array> {
-		const call = await this.stream(KEEP_ALIVE, { ...options, metadata: { ...options.metadata, hasleader: 'true' } });
-		call.write(request);
-		const messages = call.messages[Symbol.asyncIterator]();
-		const first = await messages.next();
-		if (first.done === true) {
-			throw new RpcError(GRPC.unavailable, 'the server closed the keep-alive stream without a response');
+	/**
+	 * Renews a lease on a new stream, and returns the response. A member without a leader rejects the stream, which causes a failover. So does a
+	 * silent member, once another has responded first.
+	 */
+	async keepAlive(request: Uint8Array, given: CallOptions): Promise<Uint8Array> {
+		const options = { ...given, metadata: { ...given.metadata, hasleader: 'true' } };
+		const first = this.stream(KEEP_ALIVE, options).then(async (call): Promise<Renewed> => ({ response: await exchange(call, request) }));
+		const { response, by } = await hedged(first, options.timeoutMs ?? Number.POSITIVE_INFINITY, async (skipped, timeoutMs) => {
+			const at = (this.#at + skipped) % this.endpoints.length;
+			const connection = this.#spareAt(at);
+			await connection.ready({ ...options, timeoutMs });
+			const call = connection.stream(KEEP_ALIVE, await this.#withToken({ ...options, timeoutMs }));
+			return { response: await exchange(call, request), by: { at, connection } };
+		});
+		if (by !== undefined && this.#spares.get(by.at) === by.connection) {
+			this.#spares.delete(by.at);
+			this.#switchTo(by.at, by.connection);
 		}
-		// etcd's gRPC proxy drops the response if the stream ends earlier. A canceled stream would count as a failed call in the server's metrics.
-		call.end();
-		const cancel = (): void => call.cancel();
-		messages.next().then(cancel, cancel);
-		return first.value;
+		return response;
 	}
 
 	/**
@@ -110,7 +124,7 @@ export class Channel {
 	/** Closes all connections. Calls in flight fail with an unknown outcome. */
 	close(): void {
 		this.#closed = true;
-		for (const connection of [...this.#retired, this.#connection]) {
+		for (const connection of [...this.#retired, ...this.#spares.values(), this.#connection]) {
 			connection?.close();
 		}
 		this.#connection = null;
@@ -181,25 +195,44 @@ export class Channel {
 		const isSilent = error.code === GRPC.deadlineExceeded && timeoutMs >= SILENT_MILLISECONDS;
 		const isRefused = isForAnotherMember(error) && this.endpoints.length > 1;
 		if (!connection.open || isSilent || isRefused || error.message === 'etcdserver: no leader') {
-			connection.retire();
-			this.#retired = [...this.#retired.filter(({ ended }) => !ended), connection];
-			this.#connection = null;
-			this.#at = (this.#at + 1) % this.endpoints.length;
+			this.#switchTo((this.#at + 1) % this.endpoints.length, null);
 		}
 	}
 
+	#switchTo(at: number, connection: Connection | null): void {
+		if (this.#connection !== null) {
+			this.#connection.retire();
+			this.#retired = [...this.#retired.filter(({ ended }) => !ended), this.#connection];
+		}
+		this.#connection = connection;
+		this.#at = at;
+	}
+
 	#connected(): Connection {
+		this.#connection = this.#reopened(this.#connection, this.#at);
+		return this.#connection;
+	}
+
+	#spareAt(at: number): Connection {
+		const spare = this.#reopened(this.#spares.get(at) ?? null, at);
+		this.#spares.set(at, spare);
+		return spare;
+	}
+
+	/** Returns `connection` if it is open, and otherwise a new one to the endpoint `at`. */
+	#reopened(connection: Connection | null, at: number): Connection {
 		if (this.#closed) {
 			throw new RpcError(GRPC.cancelled, 'the client is closed', 'unsent');
 		}
-		if (this.#connection === null || !this.#connection.open) {
-			const { tls = {}, connectMs = CONNECT_MILLISECONDS } = this.#options;
-			this.#connection = new Connection(this.endpoints[this.#at] ?? '', tls, connectMs);
-			if (this.#options.acceptsUnready === true) {
-				this.#connection.solicitSettings();
-			}
+		if (connection?.open === true) {
+			return connection;
 		}
-		return this.#connection;
+		const { tls = {}, connectMs = CONNECT_MILLISECONDS } = this.#options;
+		const opened = new Connection(this.endpoints[at] ?? '', tls, connectMs);
+		if (this.#options.acceptsUnready === true) {
+			opened.solicitSettings();
+		}
+		return opened;
 	}
 
 	async #withToken(options: CallOptions): Promise<CallOptions> {
@@ -235,6 +268,21 @@ export class Channel {
 			throw error.outcome === 'unknown' ? new RpcError(error.code, error.message, 'unsent') : error;
 		}
 	}
+}
+
+/** Sends one renewal on a keep-alive stream, and returns its response. */
+async function exchange(call: Call, request: Uint8Array): Promise<Uint8Array> {
+	call.write(request);
+	const messages = call.messages[Symbol.asyncIterator]();
+	const first = await messages.next();
+	if (first.done === true) {
+		throw new RpcError(GRPC.unavailable, 'the server closed the keep-alive stream without a response');
+	}
+	// etcd's gRPC proxy drops the response if the stream ends earlier. A canceled stream would count as a failed call in the server's metrics.
+	call.end();
+	const cancel = (): void => call.cancel();
+	messages.next().then(cancel, cancel);
+	return first.value;
 }
 
 /** Returns true if the call is known to have had no effect and `attempts` allows another retry. Deducts the retry from `attempts`. */

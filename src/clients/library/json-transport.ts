@@ -2,6 +2,7 @@
  * The browser transport: the JSON gateway for requests, and one WebSocket per watch. A browser does not reveal whether a failed request was sent, so
  * each endpoint is probed with GET /version before the first request and after every failure.
  */
+import { hedged } from './hedged.ts';
 import { type ClientOptions, rotateRandomly } from './options.ts';
 import { GRPC, isFromLearner, isMissingLogin, isStaleLogin, outcomeOfHttpStatus, RpcError } from './rpc-error.ts';
 import { SocketMessages } from './socket-messages.ts';
@@ -47,16 +48,8 @@ export class JsonTransport implements Transport {
 	}
 
 	async call<M extends Method>(method: M, request: Methods[M]['request'], options: TransportOptions): Promise<Methods[M]['response']> {
-		for (let isRenewed = false; ; isRenewed = true) {
-			const token = await this.#logIn();
-			try {
-				return (await this.#post(PATHS[method], request, token, options)) as Methods[M]['response'];
-			} catch (error) {
-				if (!this.#isOldToken(error) || isRenewed) {
-					throw error;
-				}
-			}
-		}
+		const response = method === 'Lease/LeaseKeepAlive' ? this.#renew(request, options) : this.#send(PATHS[method], request, options);
+		return (await response) as Methods[M]['response'];
 	}
 
 	async *watch(request: WatchCreateRequest, signal: AbortSignal): AsyncGenerator<WatchResponse, void, undefined> {
@@ -98,6 +91,35 @@ export class JsonTransport implements Transport {
 
 	close(): void {
 		this.#closing.abort();
+	}
+
+	/** Fails over from a silent member once another has responded first. */
+	async #renew(request: unknown, options: TransportOptions): Promise<unknown> {
+		const path = PATHS['Lease/LeaseKeepAlive'];
+		const first = this.#send(path, request, options).then((response) => ({ response, at: this.#at }));
+		const { response, at } = await hedged(first, options.timeoutMs ?? Number.POSITIVE_INFINITY, async (skipped, timeoutMs) => {
+			const other = (this.#at + skipped) % this.#endpoints.length;
+			return { response: await this.#send(path, request, { ...options, timeoutMs }, this.#endpoints[other]), at: other };
+		});
+		if (at !== this.#at) {
+			this.#at = at;
+			this.#reached = null;
+		}
+		return response;
+	}
+
+	/** Posts with the current token, and once more after a new login if that token is too old. */
+	async #send(path: string, request: unknown, options: TransportOptions, at?: string): Promise<unknown> {
+		for (let isRenewed = false; ; isRenewed = true) {
+			const token = await this.#logIn();
+			try {
+				return await this.#post(path, request, token, options, at);
+			} catch (error) {
+				if (!this.#isOldToken(error) || isRenewed) {
+					throw error;
+				}
+			}
+		}
 	}
 
 	/** Posts to the endpoint `at`, or to any reachable endpoint if `at` is omitted. */

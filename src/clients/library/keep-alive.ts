@@ -12,8 +12,6 @@ export interface LeaseTiming {
 	readonly renewAfter: number;
 	/** The fraction of the TTL after which the lease counts as lost. */
 	readonly lostAfter: number;
-	/** The fraction of the remaining time that one attempt may take. A hung member must leave time to try the next one. */
-	readonly attemptShare: number;
 }
 
 /** The time that a grant or a renewal has secured. The durations start at `sent`. */
@@ -21,8 +19,6 @@ export interface Validity {
 	readonly sent: Timestamp;
 	readonly renewMs: number;
 	readonly lostMs: number;
-	/** How long the grant or the renewal took. */
-	readonly tookMs: number;
 }
 
 export type Renewal<Response> =
@@ -30,8 +26,6 @@ export type Renewal<Response> =
 	| { readonly kind: 'failed'; readonly error: unknown; readonly validity: Validity };
 
 const ATTEMPT_MILLISECONDS_MIN = 1_000;
-/** An attempt may take this many times as long as the last successful one, so that a slow link is not taken for a hung member. */
-const ATTEMPT_FACTOR_MIN = 1.5;
 /** A pause between attempts takes at most this fraction of the remaining time, or RETRY_MILLISECONDS if that is longer. */
 const RETRY_SHARE = 1 / 10;
 const RETRY_MILLISECONDS = 100;
@@ -52,9 +46,10 @@ export async function* renewals<Response extends LeaseResponse>(
 			return;
 		}
 		const sent = now();
-		const shareMs = Math.max(ATTEMPT_MILLISECONDS_MIN, ATTEMPT_FACTOR_MIN * validity.tookMs, remainingMs(validity) * timing.attemptShare);
+		// An attempt may take all the remaining time, because the transport hedges it.
+		const timeoutMs = Math.max(ATTEMPT_MILLISECONDS_MIN, remainingMs(validity));
 		try {
-			const response = await renew(Math.min(shareMs, validity.lostMs, TIMER_MILLISECONDS_MAX));
+			const response = await renew(Math.min(timeoutMs, validity.lostMs, TIMER_MILLISECONDS_MAX));
 			if (numberOf(response.TTL) <= 0) {
 				return;
 			}
@@ -70,7 +65,7 @@ export async function* renewals<Response extends LeaseResponse>(
 }
 
 export function validityOf(sent: Timestamp, ttlSeconds: number, { renewAfter, lostAfter }: LeaseTiming): Validity {
-	return { sent, renewMs: ttlSeconds * 1_000 * renewAfter, lostMs: ttlSeconds * 1_000 * lostAfter, tookMs: since(sent) };
+	return { sent, renewMs: ttlSeconds * 1_000 * renewAfter, lostMs: ttlSeconds * 1_000 * lostAfter };
 }
 
 /** The time left until the lease counts as lost. */

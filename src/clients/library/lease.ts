@@ -18,7 +18,7 @@ export interface LeasePorts {
 /** The `cause` of the error with which a lease's signal aborts. `error` is that of the last failed renewal, or null. */
 export type Loss = { readonly kind: 'gone' | 'key_deleted' | 'closed' } | { readonly kind: 'not_renewed'; readonly error: unknown };
 
-const TIMING: LeaseTiming = { renewAfter: 1 / 3, lostAfter: 9 / 10, attemptShare: 1 / 3 };
+const TIMING: LeaseTiming = { renewAfter: 1 / 3, lostAfter: 9 / 10 };
 const TTL_SECONDS_MAX = 9_000_000_000;
 const GRANTS_MAX = 3;
 

@@ -14,7 +14,7 @@ import { EXIT, Failure } from '../command.ts';
 import { LEASE } from '../methods.ts';
 import { rawBytes } from '../raw-text.ts';
 import type { Session } from '../session.ts';
-import { attemptShareOf, SessionTransport } from '../session-transport.ts';
+import { SessionTransport } from '../session-transport.ts';
 
 export interface Ownership {
 	readonly key: Buffer;
@@ -44,7 +44,7 @@ export async function acquire(session: Session, { name, value, ttlSeconds }: Acq
 	const repeatable: LeasePorts['requests']['repeatable'] = (method, request) =>
 		transport.call(method, method === 'Lease/LeaseGrant' ? { ...request, ID: '0' } : request, {});
 	const ports: LeasePorts = { transport, requests: { repeatable }, scope: new Scope() };
-	const lease = await Lease.grant(ports, ttlSeconds, {}, { ...TIMING, attemptShare: await attemptShareOf(session) });
+	const lease = await Lease.grant(ports, ttlSeconds, {}, TIMING);
 	const lost = lease.signal;
 	// Unlike `lease.revoke`, this fails if the lease is gone, which means that the lock was lost unnoticed.
 	const release = async (): Promise<void> => {

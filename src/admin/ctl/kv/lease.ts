@@ -12,12 +12,12 @@ import { leaseText, parseId } from '../ids.ts';
 import { type Member, membersOf, objectOf } from '../json.ts';
 import { LEASE } from '../methods.ts';
 import { type RpcResponse, textOfError } from '../session.ts';
-import { attemptShareOf, renew, withRaw } from '../session-transport.ts';
+import { renew, withRaw } from '../session-transport.ts';
 import { headerOnly, show } from '../show.ts';
 
 type Header = pb.ResponseHeader.$Properties | null | undefined;
 
-const RENEW_AFTER = 1 / 3;
+const TIMING = { renewAfter: 1 / 3, lostAfter: 1 };
 
 export async function grant(context: Context): Promise<void> {
 	const text = onlyArgument(context, 'lease grant command needs TTL argument');
@@ -108,10 +108,9 @@ export async function keepAlive(context: Context): Promise<void> {
 		}
 		return showRenewal(context, response);
 	}
-	const timing = { renewAfter: RENEW_AFTER, lostAfter: 1, attemptShare: await attemptShareOf(session) };
 	// The TTL is unknown until the first renewal, which is due at once and may take the whole timeout.
-	const validity = { sent: now(), renewMs: 0, lostMs: session.commandMs, tookMs: session.commandMs };
-	for await (const renewal of renewals({ validity, timing }, (timeoutMs) => renew(session, id, timeoutMs).then(withRaw))) {
+	const validity = { sent: now(), renewMs: 0, lostMs: session.commandMs };
+	for await (const renewal of renewals({ validity, timing: TIMING }, (timeoutMs) => renew(session, id, timeoutMs).then(withRaw))) {
 		if (renewal.kind === 'renewed') {
 			showRenewal(context, renewal.response.raw);
 			out.flush();
