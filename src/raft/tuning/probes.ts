@@ -6,7 +6,7 @@
  *  - Shortening the timeout never makes the election timer expire immediately.
  *  - The heartbeat interval is based on the shortest timeout that any voter uses.
  *  - A follower uses the tuned timeout only while its leader sends probes. A leader with tuning off sends its heartbeats at the configured rate.
- * A failed campaign doubles the candidate's timeout, up to the configured one, in case the latency has grown beyond the tuned timeout.
+ * Repeatedly failed campaigns double the candidate's timeout, up to the configured one, in case the latency has grown beyond the tuned timeout.
  */
 import type { Slot } from '../../base/brand.ts';
 import type { Envelope, TimingReply } from '../message.ts';
@@ -64,10 +64,17 @@ export function recordHeartbeatGap({ tuning, leader, term }: Replica, ticks: num
 	}
 }
 
-/** Doubles the timeout after a failed campaign, since the links or disks may be too slow for the current one. */
+/**
+ * Doubles the timeout after each failed campaign, since the links or disks may be too slow for the current one. The first failure is exempt: about one
+ * failover in ten has a split vote, and the winner would replicate its doubled timeout.
+ */
 export function backOffTimeout(replica: Replica): void {
 	const { tuning, state, timing, config, outageTicks } = replica;
-	if (tuning !== null && state.role !== 'follower' && timing.electionTicks < outageTicks) {
+	if (tuning === null || state.role === 'follower') {
+		return;
+	}
+	tuning.failedCampaigns++;
+	if (tuning.failedCampaigns > 1 && timing.electionTicks < outageTicks) {
 		replica.timing = tunedTiming(Math.min(2 * timing.electionTicks, outageTicks), config);
 	}
 }
@@ -76,6 +83,7 @@ export function backOffTimeout(replica: Replica): void {
 export function resetTimeout(replica: Replica): void {
 	if (replica.tuning !== null) {
 		replica.tuning.isProbed = false;
+		replica.tuning.failedCampaigns = 0;
 		replica.timing = replica.config;
 	}
 }
@@ -87,6 +95,7 @@ export function tickTuner(replica: Replica, state: LeaderState): void {
 	}
 	if (tuning.leadership?.state !== state) {
 		tuning.leadership = { state, tuner: new Tuner(config.tuning, config.electionTicks) };
+		tuning.failedCampaigns = 0;
 		if (tuning.replicated !== null && tuning.replicated > replica.timing.electionTicks) {
 			adoptTimeout(replica, tuning.replicated);
 		}

@@ -28,7 +28,7 @@ export function tunedTiming(electionTicks: number, configured: Timing): Timing {
 	return { electionTicks, heartbeatTicks: Math.min(heartbeatTicks, configured.heartbeatTicks) };
 }
 
-/** Returns how long to wait for a leader or for votes before campaigning. With tuning, a failed campaign doubles the timeout (probes.ts). */
+/** Returns how long to wait for a leader or for votes before campaigning. With tuning, failed campaigns double the timeout (probes.ts). */
 export function randomizedTimeout({ timing, random }: { readonly timing: Timing; readonly random: Random }): number {
 	return timing.electionTicks + random.below(timing.electionTicks);
 }

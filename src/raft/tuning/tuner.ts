@@ -141,7 +141,7 @@ export class Tuner {
 			return this.#raise(enough, now);
 		}
 		if ((replicated ?? this.#configuredTicks) < current) {
-			// This leader was elected with a longer timeout than the replicated one, after a failed campaign or a restart.
+			// This leader was elected with a longer timeout than the replicated one, after failed campaigns or a restart.
 			return this.#proposeTimeout(current, now);
 		}
 		if (!voters.every((voter) => this.#isMeasured(voter, now))) {
@@ -210,6 +210,8 @@ export class TuningState {
 	replicated: number | null = null;
 	/** True once the leader that this member follows has sent a probe, which shows that it uses automatic tuning. */
 	isProbed = false;
+	/** The campaigns that have timed out since this member last had a leader. */
+	failedCampaigns = 0;
 	/** The last term in which this member followed a leader, and the tick at which it began to. */
 	following = { term: 0, since: 0 };
 	readonly silence = new RecentPeak();

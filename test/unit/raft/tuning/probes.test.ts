@@ -77,14 +77,24 @@ test('raft: tuning: the ticks that a member catches up on after it has missed an
 	assert.equal(member.sent('timing_reply').at(-1)?.message.silence, 1);
 });
 
-test('raft: tuning: each failed campaign doubles the timeout, up to the configured one', () => {
+test('raft: tuning: each failed campaign after the first doubles the timeout, up to the configured one', () => {
 	const member = follower();
 	member.step({ kind: 'tuned', electionTicks: 15 });
-	const timeouts = [15, 15, 30, 60, 2_000].map((ticks) => {
+	const timeouts = [15, 15, 15, 30, 60, 2_000].map((ticks) => {
 		member.tick(ticks);
 		return member.core.timing.electionTicks;
 	});
-	assert.deepEqual(timeouts, [15, 30, 60, 100, 100]);
+	assert.deepEqual(timeouts, [15, 15, 30, 60, 100, 100]);
+});
+
+test('raft: tuning: a split vote at each of two failovers leaves the timeout as it is', () => {
+	const member = follower();
+	member.step({ kind: 'tuned', electionTicks: 15 });
+	member.tick(30);
+	member.receive(OTHER, 2, heartbeat(1));
+	member.receive(OTHER, 2, { kind: 'timing_request', stamp: 1 });
+	member.tick(30);
+	assert.equal(member.core.timing.electionTicks, 15);
 });
 
 test('raft: tuning: a follower uses the tuned timeout only once its leader has sent a probe', () => {
