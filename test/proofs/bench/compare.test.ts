@@ -56,6 +56,7 @@ function comparisonOf(outcome: BenchOutcome) {
 	for (const line of outcome.stdout.split('\n').filter((each) => /p50|p99|^(No |Faster|Slower|Mixed|Settings)/.test(each))) {
 		console.log(`figure: ${line}`);
 	}
+	console.log(`figure: CPU time of the generator: ${outcome.result?.steps[0].generator.cpuMilliseconds} ms per request`);
 	return outcome.result?.comparison;
 }
 

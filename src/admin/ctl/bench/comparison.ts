@@ -4,7 +4,8 @@
  * - Neighboring requests are correlated, because they wait for the same fsync or garbage collection. The samples of the test are therefore not the
  *   requests, but the percentiles of a few long batches (the method of batch means).
  * - A comparison has dozens of figures. They share one risk of a false difference (the Bonferroni correction).
- * - Machines drift between runs, which no single run can reveal. The whole confidence interval must therefore lie beyond a margin.
+ * - Machines drift between runs, which no single run can reveal. The whole confidence interval must therefore lie beyond a margin. That margin
+ *   grows if the generator's own CPU time has drifted in the same direction, as it does on a virtual machine with busy neighbors.
  */
 import { type Interval, ratioInterval } from './rank-test.ts';
 import {
@@ -35,6 +36,8 @@ interface Test {
 	readonly risk: number | null;
 	/** In milliseconds. */
 	readonly floor: number;
+	/** The generator's CPU time per request, divided by that of the earlier run. */
+	readonly drift: number;
 }
 
 const FALSE_DIFFERENCE_RISK = 0.05;
@@ -55,9 +58,13 @@ export function compare(result: Measurement, earlier: Measurement): Comparison {
 		}),
 	);
 	const risk = obstacle === null ? FALSE_DIFFERENCE_RISK / figures.length : null;
-	const differences = figures.map(({ rows, percentile }) => differenceOf(rows, { percentile, risk, floor: floorOf([result, earlier], percentile) }));
+	const changes = changesOf(result, earlier);
+	const drift = changes.some(({ kind }) => kind === 'load') ? 1 : driftOf(result, earlier);
+	const differences = figures.map(({ rows, percentile }) =>
+		differenceOf(rows, { percentile, risk, drift, floor: floorOf([result, earlier], percentile) }),
+	);
 	const reason = obstacle ?? (differences.every(({ verdict }) => verdict === 'none') ? 'the runs have too few requests of the same kind' : null);
-	return { verdict: reason === null ? verdictOf(differences) : 'none', reason, differences, changes: changesOf(result, earlier) };
+	return { verdict: reason === null ? verdictOf(differences) : 'none', reason, differences, changes };
 }
 
 /** Returns why the run cannot be judged, or null. */
@@ -87,6 +94,11 @@ function floorOf(runs: readonly Measurement[], percentile: Difference['percentil
 	return MARGIN_MILLISECONDS + 2 * Math.max(...runs.map(({ steps }) => steps[0]?.generator.delays?.[percentile] ?? 0));
 }
 
+function driftOf(result: Measurement, earlier: Measurement): number {
+	const [now = 0, before = 0] = [result, earlier].map(({ steps }) => steps[0]?.generator.cpuMilliseconds);
+	return now > 0 && before > 0 ? now / before : 1;
+}
+
 function differenceOf({ now, before }: Pair<Row>, test: Test): Difference {
 	const { percentile, risk } = test;
 	const batchesOf = ({ batches }: Row): readonly number[] => (batches?.[percentile] ?? []).map(latencyOf);
@@ -104,11 +116,13 @@ function differenceOf({ now, before }: Pair<Row>, test: Test): Difference {
 	};
 }
 
-function directionOf({ now, before }: Pair<number>, { low, high }: Interval, { percentile, floor }: Test): Difference['verdict'] {
-	if (low > MARGINS[percentile] && now > before + floor) {
+function directionOf({ now, before }: Pair<number>, { low, high }: Interval, { percentile, floor, drift }: Test): Difference['verdict'] {
+	// A few pauses can set the p99 of a whole run, so that it disagrees with its batches. Both must exceed the margin.
+	const ratio = now === before ? 1 : now / before;
+	if (Math.min(low, ratio) > MARGINS[percentile] * Math.max(1, drift) && now > before + floor) {
 		return 'slower';
 	}
-	return high < 1 / MARGINS[percentile] && before > now + floor ? 'faster' : 'noise';
+	return Math.max(high, ratio) < Math.min(1, drift) / MARGINS[percentile] && before > now + floor ? 'faster' : 'noise';
 }
 
 function verdictOf(differences: readonly Difference[]): Comparison['verdict'] {

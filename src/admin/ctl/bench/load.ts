@@ -39,6 +39,7 @@ const IN_FLIGHT_MAX = 2_000;
 const BURST_MAX = 8;
 /** Without this limit, a rate that this machine cannot generate would prolong the run at full speed. */
 const DELAY_SECONDS_MAX = 10;
+const MICROSECONDS_PER_MILLISECOND = 1_000;
 
 export class Load {
 	readonly #members: readonly MemberRequests[];
@@ -64,6 +65,7 @@ export class Load {
 		const { rate, milliseconds } = this.#pace;
 		const targets = this.#members.flatMap((member) => member.kinds.map((name) => ({ member, name })));
 		const interval = MILLISECONDS_PER_SECOND / rate / targets.length;
+		const cpuBefore = process.cpuUsage();
 		let sent = 0;
 		for (const target of shuffledRounds(targets, Math.ceil((rate * milliseconds) / MILLISECONDS_PER_SECOND))) {
 			const due = this.#startedAt + sent * interval;
@@ -84,7 +86,9 @@ export class Load {
 				return series === undefined ? [] : [{ member: id, request, ...series.figures() }];
 			}),
 		);
-		const generator = summarizeDelays(this.#delays);
+		const { user, system } = process.cpuUsage(cpuBefore);
+		const cpuMilliseconds = rounded((user + system) / MICROSECONDS_PER_MILLISECOND / Math.max(1, sent)) ?? 0;
+		const generator = { ...summarizeDelays(this.#delays), cpuMilliseconds };
 		return { rate, seconds: Math.round(sent * interval) / MILLISECONDS_PER_SECOND, rows, generator, elections: this.#elections };
 	}
 

@@ -91,6 +91,8 @@ export interface GeneratorDelay {
 	readonly late: number;
 	readonly delayMax: number;
 	readonly delays?: Readonly<Record<'p50' | 'p99', number>>;
+	/** The generator's CPU time for each request. With the same load, it shows the speed of its machine. */
+	readonly cpuMilliseconds?: number;
 }
 
 /** A failed or unanswered request counts as slower than any other. A latency is null if it falls on such a request. */
@@ -195,6 +197,7 @@ const isGenerator = objectOf({
 	late: isAmount,
 	delayMax: isAmount,
 	delays: optional(objectOf({ p50: isAmount, p99: isAmount })),
+	cpuMilliseconds: optional(isAmount),
 });
 
 /** Checks the fields that a comparison shows. */

@@ -80,6 +80,29 @@ for (const [factor, verdict] of [
 	});
 }
 
+test("bench: compare: a change that the generator's own CPU time shares is drift of the machine", () => {
+	const run = ([latency, cpuMilliseconds]) =>
+		withStep(resultWith(NAMES, latency), { generator: { requests: 100, late: 0, delayMax: 0, cpuMilliseconds } });
+	const verdictOf = (before, now) => compare(run(now), run(before)).verdict;
+	assert.deepEqual(
+		[verdictOf([10, 1], [17, 1.5]), verdictOf([17, 1.5], [10, 1]), verdictOf([10, 1], [20, 1.5]), verdictOf([17, 1], [10, 1.5])],
+		['no difference', 'no difference', 'slower', 'faster'],
+	);
+});
+
+test('bench: compare: a p99 is not slower if only its batches are', () => {
+	const run = (slowest) => {
+		const latencies = Array.from({ length: 10 }, (_, batch) => [...Array(20).fill(1), slowest(batch)]).flat();
+		return resultOfRows(['m1'], [rowWith('m1', 'put', ...latencies)]);
+	};
+	const earlier = run((batch) => (batch < 3 ? 30 : 3));
+	const { differences } = compare(
+		run(() => 33),
+		earlier,
+	);
+	assert.equal(differences.find(({ percentile }) => percentile === 'p99').verdict, 'noise');
+});
+
 test('bench: compare: steady runs differ only beyond the margins for drift', () => {
 	const verdictOf = (before: number, now: number) => compare(resultWith(NAMES, now), resultWith(NAMES, before)).verdict;
 	assert.deepEqual(
