@@ -1,8 +1,8 @@
 /** Puts the recorded figures between the markers of the README and the performance page. tidy/figures.test.ts checks that both are current. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import type { CaseName } from '../conditions/cases.ts';
 import { recordOf } from '../harness/report.ts';
 import { coresChart, coresLines, scalingLines } from './cores.ts';
+import { jobsChart, jobsLines } from './jobs.ts';
 import { PUBLISHED_CASES } from './rows.ts';
 import { headlineLines, latencyChart, PAGE, type RecordedCase, sectionLines, sourceLines } from './tables.ts';
 
@@ -11,9 +11,10 @@ const END = '<!-- end of figures -->';
 
 /** Returns the new content of each file that shows figures, by its path. */
 export function renderFigures(read: (path: string) => string): Readonly<Record<string, string>> {
-	const readCase = (name: CaseName): RecordedCase => ({ ...JSON.parse(read(recordOf(name))), name });
+	const readCase = (name: RecordedCase['name']): RecordedCase => ({ ...JSON.parse(read(recordOf(name))), name });
 	const cases = PUBLISHED_CASES.map(readCase);
 	const cores = readCase('cores');
+	const jobs = readCase('jobs');
 	const runs = { samples: cases.flatMap(({ samples }) => samples) };
 	const withLines = (path: string, lines: readonly string[]): string => {
 		const text = read(path);
@@ -26,8 +27,9 @@ export function renderFigures(read: (path: string) => string): Readonly<Record<s
 	};
 	return {
 		'README.md': withLines('README.md', [...headlineLines(runs), ...scalingLines(cores)]),
-		[PAGE]: withLines(PAGE, ['', ...sourceLines(cases), ...sectionLines(runs), ...coresLines(cores), '']),
+		[PAGE]: withLines(PAGE, ['', ...sourceLines(cases), ...sectionLines(runs), ...jobsLines(jobs), ...coresLines(cores), '']),
 		'docs/images/latency.svg': latencyChart(runs),
+		'docs/images/jobs.svg': jobsChart(jobs),
 		'docs/images/cores.svg': coresChart(cores),
 	};
 }

@@ -8,7 +8,7 @@ import { COMPARED } from '../runner/systems.ts';
 import { type Row, SECTIONS } from './rows.ts';
 
 export interface RecordedCase extends Samples {
-	readonly name: CaseName;
+	readonly name: CaseName | 'jobs';
 	readonly machine: Machine;
 	/** etcd's version. */
 	readonly etcd: string;
@@ -65,7 +65,7 @@ export function latencyChart(runs: Samples): string {
 	return drawBars([{ heading: CHARTED_PANEL, rows }], COMPARED);
 }
 
-function describeSource({ machine, etcd }: RecordedCase): string {
+export function describeSource({ machine, etcd }: RecordedCase): string {
 	return `Measured with commit ${machine.commit}${machine.isDirty ? ' with changes' : ''} and etcd ${etcd}, ${describeHost(machine)}`;
 }
 

@@ -18,10 +18,15 @@ function render(runs = [], { text = TEXT, machines = {} } = {}) {
 	const emulated = Object.keys(CASES.cores.steps).flatMap((name) =>
 		CASES.cores.systems.map((system) => ({ step: `cores/${name}`, system, run: 1, figures: { throughput: 1, actorThreads: 1, machineLoad: 1 } })),
 	);
-	const all = [...runs, ...[...defaults, ...emulated].filter(({ step, system }) => !runs.some((run) => run.step === step && run.system === system))];
+	const jobs = ['v2-set', 'put', 'get'].flatMap((job) => COMPARED.flatMap((system) => runsOf(`jobs/${job}`, system, 'time', [1])));
+	const all = [
+		...runs,
+		...[...defaults, ...emulated, ...jobs].filter(({ step, system }) => !runs.some((run) => run.step === step && run.system === system)),
+	];
 	return renderFigures((path) => {
 		const name = /([\w-]+)\.json$/.exec(path)?.[1];
-		const samples = all.filter(({ step }) => step.startsWith(`${name}/`));
+		const ofCase = all.filter(({ step }) => step.startsWith(`${name}/`));
+		const samples = ofCase.map((sample) => ({ ...sample, step: sample.step.replace('jobs/', '') }));
 		return name === undefined ? text : JSON.stringify({ machine: { ...MACHINE, ...machines[name] }, etcd: '3.7.4', samples });
 	});
 }
@@ -79,6 +84,16 @@ test('bench: figures: an emulated figure that the machine limited is marked in t
 	const files = render([{ step: 'cores/gets', system: 'own/8', run: 1, figures: { throughput: 3, machineLoad: 95 } }]);
 	deepEqual(files[PAGE].match(/\S+ †/g), ['3.00 †']);
 	deepEqual(files['docs/images/cores.svg'].match(/\w+, limited by/g), ['gets, limited by']);
+});
+
+test('bench: figures: the jobs have a geometric mean, and a count of those that are slower than etcd', () => {
+	const runs = [...runsOf('jobs/put', 'own', 'time', [8]), ...runsOf('jobs/get', 'own', 'time', [0.5])];
+	match(render(runs)[PAGE], /^\| 2 other jobs \| `own` \| \*\*2\.00\*\* \| 1 \|$/m);
+});
+
+test('bench: figures: the chart names every job, worst first', () => {
+	const runs = [...runsOf('jobs/get', 'single', 'time', [3]), ...runsOf('jobs/put', 'own', 'time', [2])];
+	deepEqual(render(runs)['docs/images/jobs.svg'].match(/(?<=>)(v2-set|put|get)(?=<)/g), ['get', 'put', 'v2-set']);
 });
 
 test('bench: figures: only the text between the markers is replaced', () => {

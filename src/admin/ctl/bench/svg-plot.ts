@@ -60,10 +60,10 @@ export function drawPlot({ title, x, y, lines }: Plot): string {
 }
 
 /** Turns a plot into an SVG file, which has no page to define its colors. */
-export function standalone(plot: string): string {
+export function standalone(plot: string, width = WIDTH): string {
 	const style = `text{font:11px sans-serif}.title{font-weight:600;font-size:12px}.grid{stroke:#d9dde2}.line{fill:none;stroke-width:1.8}
 .d1{stroke-dasharray:6 4}.d2{stroke-dasharray:2 3}.c0{stroke:#0b62d6}.c1{stroke:#c2410c}.c2{stroke:#15803d}`;
-	const head = `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}"$1>\n<style>${style}</style>\n<rect width="100%" height="100%" fill="white"/>\n`;
+	const head = `<svg xmlns="http://www.w3.org/2000/svg" width="${width}"$1>\n<style>${style}</style>\n<rect width="100%" height="100%" fill="white"/>\n`;
 	return `${plot.replace(/^<svg([^>]*)>/, head)}\n`;
 }
 
