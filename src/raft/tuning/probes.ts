@@ -18,7 +18,10 @@ import { Tuner } from './tuner.ts';
 
 /** Interval at which the leader probes its followers and reevaluates the timeout. */
 const PROBE_TICKS = 10;
-/** A member that has missed an election first catches up on its ticks and messages. The gaps during this time say nothing about the new leader. */
+/**
+ * A member that has missed an election first catches up on its ticks and messages. The gaps during this time say nothing about the new leader. Nor do
+ * the fsyncs say anything about the disk, because the missed ticks arrive while the new term is being written.
+ */
 const CATCH_UP_TICKS = 100;
 
 /** Called with each timeout that the store has applied. */
@@ -43,11 +46,13 @@ function adoptTimeout(replica: Replica, electionTicks: number): void {
 }
 
 export function tickTuning(replica: Replica): void {
-	const { tuning, ledger } = replica;
+	const { tuning, ledger, term } = replica;
 	if (tuning !== null) {
 		tuning.now++;
 		tuning.stalls.tick();
-		tuning.fsync.record(ledger.stalledTicks, tuning.now);
+		if (tuning.following.term === term && tuning.now - tuning.following.since >= CATCH_UP_TICKS) {
+			tuning.fsync.record(ledger.stalledTicks, tuning.now);
+		}
 	}
 }
 

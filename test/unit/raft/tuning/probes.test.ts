@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Slot } from '../../../../src/base/brand.ts';
-import { heartbeat, LoneMember } from '../../../paper/lone-member.ts';
+import { append, heartbeat, LoneMember } from '../../../paper/lone-member.ts';
 
 const TUNES = { electionTicks: 100, heartbeatTicks: 10, preVote: true, tuning: { electionTicksMin: 15, electionTicksMax: 500 } };
 const LEADER = 2;
@@ -75,6 +75,24 @@ test('raft: tuning: the ticks that a member catches up on after it has missed an
 	member.tick(16);
 	settle(member, OTHER, 2).receive(OTHER, 2, { kind: 'timing_request', stamp: 1 });
 	assert.equal(member.sent('timing_reply').at(-1)?.message.silence, 1);
+});
+
+test('raft: tuning: the ticks that a member catches up on while it writes the new term are no slow fsync', () => {
+	const member = settle(follower());
+	member.receive(OTHER, 2, heartbeat(1));
+	member.tick(10);
+	member.fsync();
+	settle(member, OTHER, 2).receive(OTHER, 2, { kind: 'timing_request', stamp: 1 });
+	assert.equal(member.sent('timing_reply').at(-1)?.message.fsync, 0);
+});
+
+test('raft: tuning: a member reports a slow fsync', () => {
+	const member = settle(follower());
+	member.receive(LEADER, 1, append(1, 1, [1]));
+	member.tick(10);
+	member.fsync();
+	member.receive(LEADER, 1, { kind: 'timing_request', stamp: 1 });
+	assert.equal(member.sent('timing_reply').at(-1)?.message.fsync, 9);
 });
 
 test('raft: tuning: each failed campaign after the first doubles the timeout, up to the configured one', () => {
