@@ -38,7 +38,7 @@ export function scalingLines(runs: RecordedCase): readonly string[] {
 	return [
 		'',
 		`In an [emulation of many slow cores](${PAGE}#more-cores-emulated), a member with four API workers has`,
-		`**${median.toFixed(1)} times** the throughput of a member on one thread, for a Kubernetes-like load.`,
+		`**${median.toFixed(1)} times** the throughput of a member on one thread, for a Kubernetes-like load of writes, watches and lists.`,
 	];
 }
 
