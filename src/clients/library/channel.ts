@@ -5,7 +5,7 @@
 import type { ConnectionOptions } from 'node:tls';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { type Call, type CallOptions, Connection } from './connection.ts';
-import { hedged } from './hedged.ts';
+import { Hedging } from './hedged.ts';
 import { ReplayedCall } from './replayed-call.ts';
 import { GRPC, isForAnotherMember, isMissingLogin, isOldAuthRevision, isStaleLogin, RpcError } from './rpc-error.ts';
 
@@ -42,22 +42,16 @@ interface Attempts {
 	oldRevisionsLeft: number;
 }
 
-interface Renewed {
-	readonly response: Uint8Array;
-	/** Set if a spare connection has responded first. */
-	readonly by?: { readonly at: number; readonly connection: Connection };
-}
-
 export class Channel {
 	readonly endpoints: readonly string[];
 	readonly #options: ChannelOptions;
 	/** The index of the current endpoint. */
 	#at = 0;
+	#failovers = 0;
+	readonly #hedging: Hedging<Channel>;
 	#connection: Connection | null = null;
 	/** Connections that were in use before a failover. They may still have calls in flight. */
 	#retired: readonly Connection[] = [];
-	/** The connections for hedged renewals, by the index of their endpoint. All leases share them. */
-	readonly #spares = new Map<number, Connection>();
 	#token: Promise<string> | null = null;
 	#closed = false;
 
@@ -67,6 +61,7 @@ export class Channel {
 		}
 		this.endpoints = options.endpoints.map((endpoint) => toUrl(endpoint, options.tls !== undefined));
 		this.#options = options;
+		this.#hedging = new Hedging(this.endpoints, (endpoints) => new Channel({ ...options, endpoints }));
 	}
 
 	async unary(path: string, request: Uint8Array, options: CallOptions = {}): Promise<Uint8Array> {
@@ -87,23 +82,17 @@ export class Channel {
 		return new ReplayedCall(await open(), (error) => (mayRetry(error, attempts) ? open() : Promise.reject(error)));
 	}
 
-	/**
-	 * Renews a lease on a new stream, and returns the response. A member without a leader rejects the stream, which causes a failover. So does a
-	 * silent member, once another has responded first.
-	 */
-	async keepAlive(request: Uint8Array, given: CallOptions): Promise<Uint8Array> {
-		const options = { ...given, metadata: { ...given.metadata, hasleader: 'true' } };
-		const first = this.stream(KEEP_ALIVE, options).then(async (call): Promise<Renewed> => ({ response: await exchange(call, request) }));
-		const { response, by } = await hedged(first, options.timeoutMs ?? Number.POSITIVE_INFINITY, async (skipped, timeoutMs) => {
-			const at = (this.#at + skipped) % this.endpoints.length;
-			const connection = this.#spareAt(at);
-			await connection.ready({ ...options, timeoutMs });
-			const call = connection.stream(KEEP_ALIVE, await this.#withToken({ ...options, timeoutMs }));
-			return { response: await exchange(call, request), by: { at, connection } };
+	/** Renews a lease, and returns the response. Fails over from a silent member once another has responded first. */
+	async keepAlive(request: Uint8Array, options: CallOptions): Promise<Uint8Array> {
+		const failovers = this.#failovers;
+		const { response, spare } = await this.#hedging.race({
+			at: this.#at,
+			first: this.#renew(request, options),
+			timeoutMs: options.timeoutMs,
+			resend: (other, timeoutMs) => other.keepAlive(request, { ...options, timeoutMs }),
 		});
-		if (by !== undefined && this.#spares.get(by.at) === by.connection) {
-			this.#spares.delete(by.at);
-			this.#switchTo(by.at, by.connection);
+		if (spare !== null && failovers === this.#failovers) {
+			this.#failOver(this.endpoints.indexOf(spare.endpoints[spare.#at] ?? ''));
 		}
 		return response;
 	}
@@ -124,10 +113,27 @@ export class Channel {
 	/** Closes all connections. Calls in flight fail with an unknown outcome. */
 	close(): void {
 		this.#closed = true;
-		for (const connection of [...this.#retired, ...this.#spares.values(), this.#connection]) {
+		this.#hedging.close();
+		for (const connection of [...this.#retired, this.#connection]) {
 			connection?.close();
 		}
 		this.#connection = null;
+	}
+
+	/** Sends a renewal on a new stream. A member without a leader rejects the stream, which causes a failover. */
+	async #renew(request: Uint8Array, options: CallOptions): Promise<Uint8Array> {
+		const call = await this.stream(KEEP_ALIVE, { ...options, metadata: { ...options.metadata, hasleader: 'true' } });
+		call.write(request);
+		const messages = call.messages[Symbol.asyncIterator]();
+		const first = await messages.next();
+		if (first.done === true) {
+			throw new RpcError(GRPC.unavailable, 'the server closed the keep-alive stream without a response');
+		}
+		// etcd's gRPC proxy drops the response if the stream ends earlier. A canceled stream would count as a failed call in the server's metrics.
+		call.end();
+		const cancel = (): void => call.cancel();
+		messages.next().then(cancel, cancel);
+		return first.value;
 	}
 
 	#attemptsOf({ timeoutMs = Number.POSITIVE_INFINITY, metadata }: CallOptions): Attempts {
@@ -195,44 +201,32 @@ export class Channel {
 		const isSilent = error.code === GRPC.deadlineExceeded && timeoutMs >= SILENT_MILLISECONDS;
 		const isRefused = isForAnotherMember(error) && this.endpoints.length > 1;
 		if (!connection.open || isSilent || isRefused || error.message === 'etcdserver: no leader') {
-			this.#switchTo((this.#at + 1) % this.endpoints.length, null);
+			this.#failOver((this.#at + 1) % this.endpoints.length);
 		}
 	}
 
-	#switchTo(at: number, connection: Connection | null): void {
+	#failOver(to: number): void {
 		if (this.#connection !== null) {
 			this.#connection.retire();
 			this.#retired = [...this.#retired.filter(({ ended }) => !ended), this.#connection];
 		}
-		this.#connection = connection;
-		this.#at = at;
+		this.#connection = null;
+		this.#at = to;
+		this.#failovers++;
 	}
 
 	#connected(): Connection {
-		this.#connection = this.#reopened(this.#connection, this.#at);
-		return this.#connection;
-	}
-
-	#spareAt(at: number): Connection {
-		const spare = this.#reopened(this.#spares.get(at) ?? null, at);
-		this.#spares.set(at, spare);
-		return spare;
-	}
-
-	/** Returns `connection` if it is open, and otherwise a new one to the endpoint `at`. */
-	#reopened(connection: Connection | null, at: number): Connection {
 		if (this.#closed) {
 			throw new RpcError(GRPC.cancelled, 'the client is closed', 'unsent');
 		}
-		if (connection?.open === true) {
-			return connection;
+		if (this.#connection === null || !this.#connection.open) {
+			const { tls = {}, connectMs = CONNECT_MILLISECONDS } = this.#options;
+			this.#connection = new Connection(this.endpoints[this.#at] ?? '', tls, connectMs);
+			if (this.#options.acceptsUnready === true) {
+				this.#connection.solicitSettings();
+			}
 		}
-		const { tls = {}, connectMs = CONNECT_MILLISECONDS } = this.#options;
-		const opened = new Connection(this.endpoints[at] ?? '', tls, connectMs);
-		if (this.#options.acceptsUnready === true) {
-			opened.solicitSettings();
-		}
-		return opened;
+		return this.#connection;
 	}
 
 	async #withToken(options: CallOptions): Promise<CallOptions> {
@@ -268,21 +262,6 @@ export class Channel {
 			throw error.outcome === 'unknown' ? new RpcError(error.code, error.message, 'unsent') : error;
 		}
 	}
-}
-
-/** Sends one renewal on a keep-alive stream, and returns its response. */
-async function exchange(call: Call, request: Uint8Array): Promise<Uint8Array> {
-	call.write(request);
-	const messages = call.messages[Symbol.asyncIterator]();
-	const first = await messages.next();
-	if (first.done === true) {
-		throw new RpcError(GRPC.unavailable, 'the server closed the keep-alive stream without a response');
-	}
-	// etcd's gRPC proxy drops the response if the stream ends earlier. A canceled stream would count as a failed call in the server's metrics.
-	call.end();
-	const cancel = (): void => call.cancel();
-	messages.next().then(cancel, cancel);
-	return first.value;
 }
 
 /** Returns true if the call is known to have had no effect and `attempts` allows another retry. Deducts the retry from `attempts`. */

@@ -1,37 +1,86 @@
 /**
- * Hedges a lease renewal: while the member in use is silent, the renewal also goes to the following ones. The earlier attempts stay open, because a
- * client cannot tell a hung member from a slow link, and a new connection on such a link would take longer than the lease lasts.
+ * Hedges lease renewals: while the member in use is silent, a renewal also goes to the other members. The first attempt stays open, because a client
+ * cannot tell a hung member from a slow link, and a new connection on such a link would take longer than the lease lasts.
+ *
+ * The second attempt uses a spare transport for the other endpoints. It has its own failover and hedging, and its own login, because a token expires
+ * at the members that do not see it.
  */
+import { Backoff, wait } from './backoff.ts';
 
-/** The fraction of the remaining time after which the next attempt starts. */
+/** The fraction of the timeout after which the second attempt starts. */
 const PATIENCE_SHARE = 1 / 3;
 const PATIENCE_MILLISECONDS_MIN = 1_000;
 
-/**
- * Returns the first response, or the error of `first`. Errors of the later attempts are ignored. `sendElsewhere` is given the number of endpoints to
- * skip, starting with 1, and the remaining time.
- */
-export async function hedged<Response>(
-	first: Promise<Response>,
-	timeoutMs: number,
-	sendElsewhere: (skipped: number, timeoutMs: number) => Promise<Response>,
-): Promise<Response> {
-	let timer: ReturnType<typeof setTimeout> | undefined;
-	const later = new Promise<Response>((resolve) => {
-		const schedule = (skipped: number, remainingMs: number): void => {
-			const patienceMs = Math.max(PATIENCE_MILLISECONDS_MIN, remainingMs * PATIENCE_SHARE);
-			if (patienceMs < remainingMs) {
-				timer = setTimeout(() => {
-					sendElsewhere(skipped, remainingMs - patienceMs).then(resolve, () => {});
-					schedule(skipped + 1, remainingMs - patienceMs);
-				}, patienceMs);
+interface Renewal<Spare, Response> {
+	readonly first: Promise<Response>;
+	/** The index of the endpoint that `first` was sent to. */
+	readonly at: number;
+	readonly timeoutMs: number | undefined;
+	readonly resend: (spare: Spare, timeoutMs: number) => Promise<Response>;
+}
+
+interface Renewed<Spare, Response> {
+	readonly response: Response;
+	/** Null if the first attempt has won. */
+	readonly spare: Spare | null;
+}
+
+export class Hedging<Spare extends { close(): void }> {
+	readonly #endpoints: readonly string[];
+	readonly #open: (endpoints: readonly string[]) => Spare;
+	/** By the index of the endpoint that they avoid. All leases share them. */
+	readonly #spares = new Map<number, Spare>();
+	#isClosed = false;
+
+	constructor(endpoints: readonly string[], open: (endpoints: readonly string[]) => Spare) {
+		this.#endpoints = endpoints;
+		this.#open = open;
+	}
+
+	/** Returns the first response, or the error of the first attempt. */
+	async race<Response>(renewal: Renewal<Spare, Response>): Promise<Renewed<Spare, Response>> {
+		const ended = new AbortController();
+		const first = renewal.first.then((response) => ({ response, spare: null }));
+		try {
+			return await Promise.race([first, this.#resend(renewal, ended.signal).then((renewed) => renewed ?? first)]);
+		} finally {
+			ended.abort();
+		}
+	}
+
+	close(): void {
+		this.#isClosed = true;
+		for (const spare of this.#spares.values()) {
+			spare.close();
+		}
+	}
+
+	/** Retries after any error, such as `no leader` while the silent member is being replaced. Returns null once the time is up. */
+	async #resend<Response>(renewal: Renewal<Spare, Response>, ended: AbortSignal): Promise<Renewed<Spare, Response> | null> {
+		const { at, timeoutMs = Number.POSITIVE_INFINITY, resend } = renewal;
+		const deadline = performance.now() + timeoutMs;
+		const backoff = new Backoff();
+		let pauseMs = Math.max(PATIENCE_MILLISECONDS_MIN, timeoutMs * PATIENCE_SHARE);
+		while (performance.now() + pauseMs < deadline) {
+			await wait(pauseMs, ended);
+			if (this.#isClosed) {
+				break;
 			}
-		};
-		schedule(1, timeoutMs);
-	});
-	try {
-		return await Promise.race([first, later]);
-	} finally {
-		clearTimeout(timer);
+			const spare = this.#spareFor(at);
+			try {
+				return { response: await resend(spare, Math.max(1, deadline - performance.now())), spare };
+			} catch {
+				pauseMs = backoff.next();
+			}
+		}
+		return null;
+	}
+
+	/** A single endpoint may be a load balancer, so it gets a second connection. */
+	#spareFor(at: number): Spare {
+		const others = [...this.#endpoints.slice(at + 1), ...this.#endpoints.slice(0, at)];
+		const spare = this.#spares.get(at) ?? this.#open(others.length > 0 ? others : this.#endpoints);
+		this.#spares.set(at, spare);
+		return spare;
 	}
 }

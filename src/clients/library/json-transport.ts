@@ -2,7 +2,7 @@
  * The browser transport: the JSON gateway for requests, and one WebSocket per watch. A browser does not reveal whether a failed request was sent, so
  * each endpoint is probed with GET /version before the first request and after every failure.
  */
-import { hedged } from './hedged.ts';
+import { Hedging } from './hedged.ts';
 import { type ClientOptions, rotateRandomly } from './options.ts';
 import { GRPC, isFromLearner, isMissingLogin, isStaleLogin, outcomeOfHttpStatus, RpcError } from './rpc-error.ts';
 import { SocketMessages } from './socket-messages.ts';
@@ -37,14 +37,17 @@ export class JsonTransport implements Transport {
 	readonly #endpoints: readonly string[];
 	readonly #user: ClientOptions['user'];
 	readonly #closing = new AbortController();
+	readonly #hedging: Hedging<JsonTransport>;
 	#at = 0;
 	/** Resolves to the endpoint in use. Null at first and after a failure, which makes the next request probe for an endpoint. */
 	#reached: Promise<string> | null = null;
 	#token: Promise<string> | null = null;
 
-	constructor({ endpoints, user }: ClientOptions) {
+	constructor(options: ClientOptions) {
+		const { endpoints, user } = options;
 		this.#endpoints = rotateRandomly(endpoints).map(urlOf);
 		this.#user = user;
+		this.#hedging = new Hedging(this.#endpoints, (others) => new JsonTransport({ ...options, endpoints: others }));
 	}
 
 	async call<M extends Method>(method: M, request: Methods[M]['request'], options: TransportOptions): Promise<Methods[M]['response']> {
@@ -91,29 +94,31 @@ export class JsonTransport implements Transport {
 
 	close(): void {
 		this.#closing.abort();
+		this.#hedging.close();
 	}
 
 	/** Fails over from a silent member once another has responded first. */
 	async #renew(request: unknown, options: TransportOptions): Promise<unknown> {
-		const path = PATHS['Lease/LeaseKeepAlive'];
-		const first = this.#send(path, request, options).then((response) => ({ response, at: this.#at }));
-		const { response, at } = await hedged(first, options.timeoutMs ?? Number.POSITIVE_INFINITY, async (skipped, timeoutMs) => {
-			const other = (this.#at + skipped) % this.#endpoints.length;
-			return { response: await this.#send(path, request, { ...options, timeoutMs }, this.#endpoints[other]), at: other };
+		const at = this.#at;
+		const { response, spare } = await this.#hedging.race({
+			at,
+			first: this.#send(PATHS['Lease/LeaseKeepAlive'], request, options),
+			timeoutMs: options.timeoutMs,
+			resend: (other, timeoutMs) => other.#renew(request, { ...options, timeoutMs }),
 		});
-		if (at !== this.#at) {
-			this.#at = at;
+		if (spare !== null && at === this.#at) {
+			this.#at = this.#endpoints.indexOf(spare.#endpoints[spare.#at] ?? '');
 			this.#reached = null;
 		}
 		return response;
 	}
 
 	/** Posts with the current token, and once more after a new login if that token is too old. */
-	async #send(path: string, request: unknown, options: TransportOptions, at?: string): Promise<unknown> {
+	async #send(path: string, request: unknown, options: TransportOptions): Promise<unknown> {
 		for (let isRenewed = false; ; isRenewed = true) {
 			const token = await this.#logIn();
 			try {
-				return await this.#post(path, request, token, options, at);
+				return await this.#post(path, request, token, options);
 			} catch (error) {
 				if (!this.#isOldToken(error) || isRenewed) {
 					throw error;

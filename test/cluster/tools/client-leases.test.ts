@@ -4,30 +4,39 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { Client as GrpcClient } from '../../../src/clients/library/node.ts';
 import { Client as JsonClient } from '../../../src/clients/library/web.ts';
-import { eventually } from '../../support/eventually.ts';
+import { etcdserverpb as pb } from '../../../src/protocol/etcdpb/generated/messages.js';
+import { AuthClient } from '../../support/clients/auth-client.ts';
+import { delay, eventually } from '../../support/eventually.ts';
 import { type Member, startMember } from '../../support/members/member.ts';
 import { Relay } from '../../support/network/relay.ts';
 
 const TTL_SECONDS = 5;
 let member: Member;
+let secured: Member;
+let admin: AuthClient;
 
 before(async () => {
-	member = await startMember();
+	[member, secured] = await Promise.all([startMember(), startMember({ flags: { 'bcrypt-cost': '4' } })]);
+	admin = new AuthClient(secured.clientUrl);
+	await admin.enable('root');
 });
 after(async () => {
-	member.client.close();
-	await member.kill();
+	admin.close();
+	for (const each of [member, secured]) {
+		each.client.close();
+		await each.kill();
+	}
 });
 
 /** Returns leases of one client, whose endpoints are relays to the member. `used` is the relay that has served the grants. */
-async function leasesThrough(t, Client, { endpoints, count }) {
-	const relays = await Promise.all(Array.from({ length: endpoints }, () => Relay.open(member.clientUrl)));
-	const client = new Client({ endpoints: relays.map(({ url }) => url) });
+async function leasesThrough(t, Client, { endpoints, count, server = member, user = undefined, ttlSeconds = TTL_SECONDS, everyMs = 0 }) {
+	const relays = await Promise.all(Array.from({ length: endpoints }, () => Relay.open(server.clientUrl)));
+	const client = new Client({ endpoints: relays.map(({ url }) => url), user });
 	t.after(() => {
 		client.close();
 		return Promise.all(relays.map((relay) => relay.close()));
 	});
-	const leases = await Promise.all(Array.from({ length: count }, () => client.lease(TTL_SECONDS)));
+	const leases = await Promise.all(Array.from({ length: count }, (_, i) => delay(i * everyMs).then(() => client.lease(ttlSeconds))));
 	return { leases, relays, used: relays.find(({ opened }) => opened > 0) };
 }
 
@@ -56,11 +65,34 @@ describe('client: leases', { concurrency: true }, () => {
 			used.cut();
 			assert.deepEqual(await lossesOf(leases), []);
 		});
+
+		test(`${transport}: a lease is kept if its member hangs, and the next two endpoints refuse connections`, async (t) => {
+			const { leases, relays, used } = await leasesThrough(t, Client, { endpoints: 4, count: 1 });
+			await Promise.all([1, 2].map((next) => relays[(relays.indexOf(used) + next) % relays.length].close()));
+			used.cut();
+			assert.deepEqual(await lossesOf(leases), []);
+		});
+
+		test(`${transport}: a lease is kept if its member hangs, and the others no longer accept the token`, async (t) => {
+			const user = { name: transport, password: 'secret' };
+			await admin.addOwner(user.name, user.password, '/', await admin.login('root', 'root'));
+			const { leases, used } = await leasesThrough(t, Client, { endpoints: 2, count: 1, server: secured, user });
+			used.cut();
+			// This ends the user's tokens, although the password stays the same.
+			await admin.change('UserChangePassword', pb.AuthUserChangePasswordRequest.encode(user).finish(), await admin.login('root', 'root'));
+			assert.deepEqual(await lossesOf(leases), []);
+		});
 	}
 
-	test('gRPC: many leases leave a hung connection to a single endpoint for one new connection', async (t) => {
+	test('gRPC: leases that renew at different times all leave a hung member', async (t) => {
+		const { leases, used } = await leasesThrough(t, GrpcClient, { endpoints: 3, count: 20, ttlSeconds: 4, everyMs: 60 });
+		used.cut();
+		assert.deepEqual(await lossesOf(leases), []);
+	});
+
+	test('gRPC: many leases leave a hung connection to a single endpoint for one new connection and one spare', async (t) => {
 		const { leases, used } = await leasesThrough(t, GrpcClient, { endpoints: 1, count: 20 });
 		used.freeze();
-		assert.deepEqual([await lossesOf(leases), used.opened], [[], 2]);
+		assert.deepEqual([await lossesOf(leases), used.opened], [[], 3]);
 	});
 });
