@@ -43,9 +43,9 @@ export function hasPeerWithData(clusterId: string, reports: readonly ReportedClu
 	return reports.some((report) => report.clusterId === clusterId && report.members.some(({ name }) => name !== ''));
 }
 
-/** Returns the backup's name. A backup of revision 1 has no keys to protect. */
+/** Returns the backup's name. Even a backup of revision 1 can have v2 keys and users. */
 async function newestBackupOf(clusterId: string, settings: BackupTargetSettings): Promise<string | null> {
 	const listed = await runWork<'list'>({ task: 'list', where: { settings } }, () => {}, LIST_MILLISECONDS_MAX);
 	const backups = listed.ok ? listed.value.backups : [];
-	return backups.findLast((backup) => backup.clusterId === clusterId && backup.revision > 1)?.name ?? null;
+	return backups.findLast((backup) => backup.clusterId === clusterId)?.name ?? null;
 }

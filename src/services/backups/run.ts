@@ -28,6 +28,8 @@ export interface RestoreEvidence {
 	readonly forced: readonly RestoreMarker[];
 	/** The store IDs that the members know (restores/store-ids.ts). */
 	readonly storeIds: readonly string[];
+	/** True if a member of 0.9.0 has responded. It knows no store ID. */
+	readonly isMixed: boolean;
 	/** The cluster's revision before the job started. */
 	readonly revision: number;
 	/** False if a backup with a higher revision may just have been completed, so that it proves no rollback yet. */
@@ -38,6 +40,10 @@ export interface RestoreEvidence {
 
 export interface FindNewestJob extends RestoreEvidence {
 	readonly task: 'newest';
+	/** The cluster's v2 index before the job started. */
+	readonly v2Index: number;
+	/** A store ID that this process has drawn, so that no earlier copy of the data has it. It is saved before a second check. */
+	readonly freshId: string;
 	readonly settings: BackupTargetSettings;
 	readonly clusterId: string;
 }

@@ -9,6 +9,7 @@ import { backupRoutes } from '../../server/http/backups-route.ts';
 import type { ApiContext } from '../../server/wiring.ts';
 import { list } from '../../state/members/table.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
+import { readState as readV2State } from '../../state/v2/nodes.ts';
 import type { Migrations } from '../migration/control.ts';
 import { BackupManager, storedBackups } from './schedule/manager.ts';
 
@@ -38,6 +39,7 @@ function openManager(settings: BackupSettings, { config, self, worker, readers, 
 		},
 		isCurrent: () => new Promise((resolve) => worker.awaitLinearizable((code) => resolve(code === 0))),
 		revision: () => worker.reader.read(readStoreState).revision,
+		v2Index: () => worker.reader.read(readV2State).index,
 		store: () => ({ store: readers.path, usedBytes: readers.sizes().usedBytes }),
 		logger,
 	});

@@ -12,7 +12,7 @@ import { type ListedBackup, missingKeyError, readBackups } from '../work/listing
 import { lastRestoreAt } from './lineage.ts';
 import type { RestoreMarker } from './marker.ts';
 import { isRecorded, type RecordedRestore, type Recording, readRestores, readRestoresAndForced, recordRestore } from './records.ts';
-import { pausedError, readKnownStores, standingOf, writeKnownStores } from './store-ids.ts';
+import { type KnownStores, mergeStoreIds, noKnownStores, pausedError, readKnownStores, standingOf, writeKnownStores } from './store-ids.ts';
 
 /** What the target holds for one cluster. The names of the backups lack the suffix of encrypted files. */
 export interface TargetContent {
@@ -22,23 +22,23 @@ export interface TargetContent {
 
 /** Records the restore that the job shows, if any, and returns true if there was one. Throws if backups must pause. */
 export async function checkHistory(raw: BackupTarget, job: FindNewestJob, { restores, backups }: TargetContent): Promise<boolean> {
-	const { clusterId, markers, storeIds, revision } = job;
+	const { clusterId, markers, storeIds, revision, v2Index } = job;
 	const history = lastRestoreAt(restores);
 	// Without backups there is nothing to protect.
-	const known = backups.length === 0 ? { history, accepted: [], rejected: [] } : await readKnownStores(raw, clusterId, history);
+	const known = backups.length === 0 ? noKnownStores(history) : await readKnownStores(raw, clusterId, history);
 	const standing = standingOf(storeIds, known);
 	const recording = { clusterId, backups, now: Date.now(), markers };
 	// isRecorded also compares dates, so it can mistake a second import of the same revision for a late member of the first.
 	const isListed = ({ importedAt }: RestoreMarker): boolean => restores.some(({ imports }) => imports.includes(importedAt));
 	const isImported = !isRecorded(restores, recording) || (standing === 'other' && markers.length > 0 && !markers.some(isListed));
 	const forced = await unrecordedForced(raw, job, recording);
-	const isBehind = backups.some((backup) => backup.restoredAt === history && backup.revision > revision);
+	const isBehind = known.v2Index > v2Index || backups.some((backup) => backup.restoredAt === history && backup.revision > revision);
 	const isForeign = standing === 'other' || standing === 'rejected';
 	const isRolledBack = !isImported && (isForeign || isBehind);
 	const isExplained = standing === 'accepted' && forced.length > 0;
 	if (isRolledBack && !isExplained && !job.startsHistory) {
 		if (!isForeign && job.isSecondCheck) {
-			await writeKnownStores(raw, clusterId, { ...known, rejected: storeIds });
+			await writeKnownStores(raw, clusterId, { ...known, rejected: mergeStoreIds([known.rejected, [job.freshId]]) });
 		}
 		throw pausedError(raw);
 	}
@@ -54,12 +54,17 @@ export async function checkHistory(raw: BackupTarget, job: FindNewestJob, { rest
 		// It is unknown what an operator's new history shares with the old one, so revision 0 abandons every earlier backup.
 		await record(raw, { ...recording, markers: [{ importedAt: recording.now, revision: isExplained ? revision : 0, stateAt: null }] });
 	}
-	if (isImported || isRolledBack) {
-		await writeKnownStores(raw, clusterId, { history: lastRestoreAt(await readRestores(raw, clusterId)), accepted: storeIds, rejected: [] });
-	} else if (storeIds.some((id) => !known.accepted.includes(id))) {
-		await writeKnownStores(raw, clusterId, { ...known, accepted: storeIds });
+	const isNewHistory = isImported || isRolledBack;
+	await accept(raw, job, isNewHistory ? noKnownStores(lastRestoreAt(await readRestores(raw, clusterId))) : known);
+	return isNewHistory;
+}
+
+/** No store ID is accepted while a member of 0.9.0 runs. It cannot learn the IDs, so it would look foreign if it led after its upgrade. */
+async function accept(raw: BackupTarget, { clusterId, storeIds, v2Index, isMixed }: FindNewestJob, known: KnownStores): Promise<void> {
+	const accepted = isMixed ? known.accepted : storeIds;
+	if (v2Index !== known.v2Index || accepted.some((id) => !known.accepted.includes(id))) {
+		await writeKnownStores(raw, clusterId, { ...known, accepted, v2Index });
 	}
-	return isImported || isRolledBack;
 }
 
 /** Returns the reason why a member must not write to the log archive, or null. Changes nothing. */

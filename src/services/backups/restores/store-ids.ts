@@ -19,8 +19,13 @@ export interface KnownStores {
 	readonly history: number;
 	/** The store IDs of the cluster that makes the backups. Empty until a leader has written them. */
 	readonly accepted: readonly string[];
-	/** The store IDs of a cluster that was behind its backups. It stays rejected when its revision overtakes them. */
+	/**
+	 * For each cluster that was behind its backups, a store ID that it drew then. It stays rejected when its revision overtakes them. Its other IDs are
+	 * not rejected, because it may be an old copy of data that still exists.
+	 */
 	readonly rejected: readonly string[];
+	/** The highest v2 index of the accepted cluster. The names of the backups have only the v3 revision. */
+	readonly v2Index: number;
 }
 
 /** The oldest IDs are dropped. Only new members add IDs. */
@@ -37,7 +42,7 @@ export class StoreIds {
 	constructor(dataDirectory: string) {
 		this.#dataDirectory = dataDirectory;
 		this.#ids = readStoreIds(dataDirectory);
-		this.add(this.#ids.length === 0 ? [randomBytes(ID_BYTES).toString('hex')] : []);
+		this.add(this.#ids.length === 0 ? [drawStoreId()] : []);
 	}
 
 	get all(): readonly string[] {
@@ -62,6 +67,10 @@ export class StoreIds {
 	}
 }
 
+export function drawStoreId(): string {
+	return randomBytes(ID_BYTES).toString('hex');
+}
+
 export function readStoreIds(dataDirectory: string): readonly string[] {
 	return unlessMissing(() => readFileSync(fileOf(dataDirectory), 'utf8'))?.match(ID) ?? [];
 }
@@ -75,7 +84,11 @@ export async function readKnownStores(raw: BackupTarget, clusterId: string, hist
 	// Only the listing proves that the file is absent. A download also gets status 404 from a failing proxy.
 	const exists = (await raw.list(`restores/${clusterId}`)).some(({ name }) => name === nameOf(clusterId));
 	const known = exists ? (parseObject(await text(raw.get(nameOf(clusterId)))) as KnownStores | null) : null;
-	return known?.history === history ? known : { history, accepted: [], rejected: [] };
+	return known?.history === history ? known : noKnownStores(history);
+}
+
+export function noKnownStores(history: number): KnownStores {
+	return { history, accepted: [], rejected: [], v2Index: 0 };
 }
 
 export function writeKnownStores(raw: BackupTarget, clusterId: string, known: KnownStores): Promise<void> {

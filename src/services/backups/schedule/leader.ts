@@ -234,6 +234,7 @@ export class BackupSchedule {
 			markers: seen.flatMap(({ marker }) => marker ?? []),
 			forced: seen.flatMap(({ forced }) => forced ?? []),
 			storeIds: mergeStoreIds(seen.map(({ storeIds = [] }) => storeIds)),
+			isMixed: seen.some(({ storeIds }) => storeIds === undefined),
 			revision,
 			isSecondCheck,
 			startsHistory,

@@ -13,7 +13,7 @@ import { heldPath } from '../../../storage/fs/held-directories.ts';
 import { VERIFY_FOLDER } from '../../../storage/store/work-folders.ts';
 import { SYSTEM_CLOCKS } from '../clock.ts';
 import { FORCED_MARKER, readRestoreMarker } from '../restores/marker.ts';
-import { StoreIds } from '../restores/store-ids.ts';
+import { drawStoreId, StoreIds } from '../restores/store-ids.ts';
 import { type JobResults, type Outcome, runWork, type SentBackup, sendWork } from '../run.ts';
 import type { MakeJob } from '../work/make.ts';
 import { LeaderMonitor } from './follower.ts';
@@ -42,6 +42,7 @@ export interface BackupManagerPorts extends Pick<SchedulePorts, 'leads' | 'isMig
 	readonly isCurrent: () => Promise<boolean>;
 	/** The revision of the local store. */
 	readonly revision: () => number;
+	readonly v2Index: () => number;
 	/** Returns the store's path and size. A backup process that opens this path sees data at least as recent as this thread sees. */
 	readonly store: () => Pick<MakeJob, 'store' | 'usedBytes'>;
 }
@@ -71,6 +72,7 @@ export class BackupManager {
 		const forced = readRestoreMarker(dataDirectory, FORCED_MARKER);
 		this.#reportExtras = { ...(marker === null ? {} : { marker }), ...(forced === null ? {} : { forced }) };
 		this.#storeIds = new StoreIds(dataDirectory);
+		const freshId = drawStoreId();
 		this.#logStatus = new Broadcast('log_archive', (log) => {
 			this.#reportExtras = { ...this.#reportExtras, log };
 		});
@@ -89,8 +91,8 @@ export class BackupManager {
 			members,
 			request: (id, order) => this.#order(id, order),
 			findNewest: (evidence) => {
-				this.#learn(evidence.storeIds);
-				return runWork<'newest'>({ task: 'newest', settings, clusterId, ...evidence });
+				this.#learn(evidence.isSecondCheck ? [...evidence.storeIds, freshId] : evidence.storeIds);
+				return runWork<'newest'>({ task: 'newest', settings, clusterId, freshId, v2Index: ports.v2Index(), ...evidence });
 			},
 			revision: async () => ((await isCurrent()) && !this.#isClosed ? ports.revision() : null),
 			...SYSTEM_CLOCKS,

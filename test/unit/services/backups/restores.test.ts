@@ -10,7 +10,7 @@ import { chainsOf, chainsWithRevision } from '../../../../src/services/backups/p
 import { historyOf, isAbandoned, lineageOf, type Restore } from '../../../../src/services/backups/restores/lineage.ts';
 import type { RestoreMarker } from '../../../../src/services/backups/restores/marker.ts';
 import { readRestoresAndForced } from '../../../../src/services/backups/restores/records.ts';
-import type { RestoreEvidence } from '../../../../src/services/backups/run.ts';
+import type { FindNewestJob } from '../../../../src/services/backups/run.ts';
 import { assessLogArchive } from '../../../../src/services/backups/schedule/log-health.ts';
 import { DirectoryTarget } from '../../../../src/services/backups/targets/directory.ts';
 import { writeName } from '../../../../src/services/backups/work/backup-name.ts';
@@ -64,9 +64,10 @@ class Target {
 	}
 
 	/** Does what a new leader does. */
-	async lead(markers: readonly RestoreMarker[], more: Partial<RestoreEvidence> = {}): Promise<string | undefined> {
-		const evidence = { markers, forced: [], storeIds: ['first'], revision: 1_000, isSecondCheck: true, startsHistory: false, ...more };
-		return (await findNewest({ task: 'newest', settings: this.#settings, clusterId: 'a1', ...evidence }))?.name;
+	async lead(markers: readonly RestoreMarker[], more: Partial<FindNewestJob> = {}): Promise<string | undefined> {
+		const evidence = { markers, forced: [], storeIds: ['first'], revision: 1_000, isSecondCheck: true, startsHistory: false };
+		const state = { isMixed: false, v2Index: 3, freshId: 'fresh' };
+		return (await findNewest({ task: 'newest', settings: this.#settings, clusterId: 'a1', ...evidence, ...state, ...more }))?.name;
 	}
 
 	/** Does what a leader does after --force-new-cluster. Returns the name of the newest backup. */
@@ -169,8 +170,27 @@ async function backedUp(): Promise<Target> {
 test('backups: history: a rollback pauses backups, also after the revision has overtaken them', async () => {
 	const target = await backedUp();
 	await assert.rejects(target.lead([], { revision: 7 }), PAUSED);
-	await assert.rejects(target.lead([], { revision: 9 }), PAUSED);
+	await assert.rejects(target.lead([], { revision: 9, storeIds: ['first', 'fresh'], freshId: 'later' }), PAUSED);
 	assert.deepEqual(await target.listed(), [8]);
+});
+
+test('backups: history: the start of an old copy does not pause the backups of the original', async () => {
+	const target = await backedUp();
+	await assert.rejects(target.lead([], { revision: 7 }), PAUSED);
+	assert.ok(await target.lead([], { revision: 8, freshId: 'of the original' }));
+});
+
+test('backups: history: a rollback of only v2 keys pauses backups', async () => {
+	const target = await backedUp();
+	await target.lead([], { v2Index: 5 });
+	await assert.rejects(target.lead([], { v2Index: 4 }), PAUSED);
+});
+
+test('backups: history: another member can be upgraded after the first one has returned to 0.9.0', async () => {
+	const target = new Target();
+	const name = target.add(-1, 8);
+	await target.lead([], { storeIds: ['first'], isMixed: true });
+	assert.equal(await target.lead([], { storeIds: ['second'], isMixed: true }), name);
 });
 
 test('backups: history: a backup that was completed during the first check pauses nothing', async () => {
