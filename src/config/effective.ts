@@ -36,15 +36,12 @@ export function effectiveFields({ config, settings }: Pick<Configured, 'config' 
 	return Object.fromEntries(
 		NAMES.map((name) => {
 			const spec = optionSpec(name);
-			const value = timingOf(config)[name] ?? read.value[name];
+			const value = dependentOf(config)[name] ?? read.value[name];
 			if (name === 'data-dir') {
 				return [name, config.dataDir];
 			}
 			if (name === 'enable-v2') {
 				return [name, config.enableV2];
-			}
-			if (name === 'v2-anonymous-access') {
-				return [name, config.auth.v2AnonymousAccess];
 			}
 			if (name === 'v2-write-routing') {
 				return [name, config.v2WriteRouting];
@@ -58,9 +55,9 @@ export function effectiveFields({ config, settings }: Pick<Configured, 'config' 
 	);
 }
 
-/** The defaults of these options depend on each other. */
-function timingOf({ tuning, heartbeatInterval, electionTimeout }: Config): Partial<Record<OptionName, string | number>> {
-	return { tuning, 'heartbeat-interval': heartbeatInterval, 'election-timeout': electionTimeout };
+/** The defaults of these options depend on other options. */
+function dependentOf({ tuning, heartbeatInterval, electionTimeout, auth }: Config): Partial<Record<OptionName, string | number | boolean>> {
+	return { tuning, 'heartbeat-interval': heartbeatInterval, 'election-timeout': electionTimeout, 'v2-anonymous-access': auth.v2AnonymousAccess };
 }
 
 function withoutSecrets(name: OptionName, text: string): string {
@@ -85,7 +82,7 @@ function shown(name: OptionName, setting: Setting | undefined, config: Config): 
 	if (name === 'initial-cluster') {
 		return quoted(clusterText(config));
 	}
-	const value = withoutSecrets(name, String(timingOf(config)[name] ?? setting?.text ?? spec.default));
+	const value = withoutSecrets(name, String(dependentOf(config)[name] ?? setting?.text ?? spec.default));
 	return spec.type === 'integer' || spec.type === 'boolean' ? value : quoted(value);
 }
 

@@ -98,7 +98,7 @@ export const PROGRAM_OPTIONS = {
 		type: 'text',
 		default: '',
 		flagOnly: true,
-		help: 'YAML or JSON configuration file. If set, all other flags and environment variables are ignored. One that selects the store or protects it is an error, unless the file sets that option too. Can also be set by ETCD_CONFIG_FILE.',
+		help: 'YAML or JSON configuration file. If set, all other flags and environment variables are ignored. One that selects the store or protects it is an error, unless the file also changes that option from its default. Can also be set by ETCD_CONFIG_FILE.',
 	},
 	version: {
 		type: 'boolean',
