@@ -45,6 +45,8 @@ const FALSE_DIFFERENCE_RISK = 0.05;
 const MARGINS = { p50: 1.25, p99: 1.5 } as const;
 /** The time to wake up an idle CPU and the state of its caches change by this much, which is a large factor for the fastest requests. */
 const MARGIN_MILLISECONDS = 0.3;
+/** A change of the cluster, such as TLS, can also cost the generator CPU time. This limits how much of a slowdown that can hide. */
+const DRIFT_MAX = 1.5;
 const PERCENTILES = ['p50', 'p99'] as const;
 /** Batches of less than a second are not independent. */
 const SECONDS_MIN = BATCHES;
@@ -96,7 +98,7 @@ function floorOf(runs: readonly Measurement[], percentile: Difference['percentil
 
 function driftOf(result: Measurement, earlier: Measurement): number {
 	const [now = 0, before = 0] = [result, earlier].map(({ steps }) => steps[0]?.generator.cpuMilliseconds);
-	return now > 0 && before > 0 ? now / before : 1;
+	return now > 0 && before > 0 ? Math.min(DRIFT_MAX, Math.max(1 / DRIFT_MAX, now / before)) : 1;
 }
 
 function differenceOf({ now, before }: Pair<Row>, test: Test): Difference {
