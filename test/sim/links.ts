@@ -119,7 +119,7 @@ export class SimLinks implements PeerLinks {
 
 	/** This member's response to GET /members. */
 	get membersResponse(): PeerResponse {
-		const members = this.#roster.members.map(({ id, slot, name, urls }) => ({ id, slot, name, peerUrls: urls }));
+		const members = this.#roster.members.map(({ id, slot, name, urls, isLearner }) => ({ id, slot, name, peerUrls: urls, learner: isLearner }));
 		return { url: this.#local.urls[0] ?? '', report: { clusterId: this.#roster.clusterId ?? '', members } };
 	}
 
