@@ -188,7 +188,10 @@ export class JsonTransport implements Transport {
 			} catch {
 				// Browsers do not reveal why a request failed, so just try the next endpoint.
 			}
-			this.#at = (this.#at + 1) % this.#endpoints.length;
+			// A hedged renewal may have moved to another endpoint during the probe.
+			if (endpoint === this.#endpoints[this.#at]) {
+				this.#at = (this.#at + 1) % this.#endpoints.length;
+			}
 		}
 		const endpoints = this.#endpoints.join(', ');
 		throw new RpcError(GRPC.unavailable, `${endpoints}: unreachable, or --cors does not allow this page's origin`, 'unsent');
