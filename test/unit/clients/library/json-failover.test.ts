@@ -18,8 +18,10 @@ test('client: JSON: a probe that fails after a hedged renewal has won does not p
 	const transport = new JsonTransport({ endpoints: ['a:1', 'b:1', 'c:1'] });
 	t.after(() => transport.close());
 	const renew = () => transport.call('Lease/LeaseKeepAlive', { ID: '1' }, { timeoutMs: 6_000 });
-	await renew();
-	await renew();
+	// The search moves to b, a hedge then moves the transport to c, and the third renewal uses c.
+	for (let i = 0; i < 3; i++) {
+		await renew();
+	}
 
 	Object.assign(states, { a: 'up', b: 'up' });
 	for (const reject of hungProbes) {
