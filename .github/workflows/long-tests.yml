@@ -31,7 +31,7 @@ jobs:
     timeout-minutes: 240
     container:
       # The tests use the packages of Debian 12, and need root for mounts, namespaces and cgroups.
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init --cgroupns=host --shm-size=8g
     steps:
       - uses: actions/checkout@v5

@@ -91,7 +91,7 @@ export class Caller {
 	async history(events: number): Promise<void> {
 		const watch = new WatchStreamClient(this.#streams);
 		watch.create({ ...ALL, start_revision: 2 } as never);
-		for (let received = 0; received < events; ) {
+		for (let received = 0; received < events;) {
 			received += (await watch.next()).events?.length ?? 0;
 		}
 		watch.cancel();

@@ -1,6 +1,5 @@
 /** Renders the metrics of one or more threads in the Prometheus text format. */
 
-import { getOrInsert } from './get-or-insert.ts';
 import type { Buckets, Labels, Metric, Sample } from './metric.ts';
 
 const ZERO = ' 0';
@@ -11,7 +10,7 @@ const ESCAPED = /[\\\n"]/;
 export function formatMetricsPage(threads: readonly (readonly Metric[])[]): string {
 	const byName = new Map<string, Metric[]>();
 	for (const metric of threads.flat()) {
-		getOrInsert(byName, metric.name, (): Metric[] => []).push(metric);
+		byName.getOrInsertComputed(metric.name, (): Metric[] => []).push(metric);
 	}
 	let page = '';
 	for (const metrics of byName.values()) {

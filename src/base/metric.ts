@@ -1,6 +1,5 @@
 /** The metrics that a thread reports when scraped, as plain objects. Names are etcd's, or start with quorate_. */
 
-import { getOrInsert } from './get-or-insert.ts';
 import { Histogram } from './histogram.ts';
 
 export type Labels = Readonly<Record<string, string>>;
@@ -95,6 +94,6 @@ function samplesOf(values: number | readonly Sample[]): readonly Sample[] {
 }
 
 function sampleOf(labels: Labels, { bounds, counts, sum, count }: Histogram): Sample {
-	const formatted = getOrInsert(FORMATTED_BOUNDS, bounds, () => [...bounds.map(goNumber), '+Inf'].join(' '));
+	const formatted = FORMATTED_BOUNDS.getOrInsertComputed(bounds, () => [...bounds.map(goNumber), '+Inf'].join(' '));
 	return { labels, value: count, buckets: { bounds: formatted, counts: counts.slice(), sum } };
 }

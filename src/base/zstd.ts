@@ -15,9 +15,6 @@ export interface Zstd {
 	decompressor(dictionary: Uint8Array): FrameCoder;
 }
 
-/** The versions whose zstd supports dictionaries, for messages. */
-export const SUPPORTED_NODE = 'Node 22 from 22.19 on, or Node 24.6 or later';
-
 let installed: Zstd | null = null;
 
 /** Called once when a thread starts. */

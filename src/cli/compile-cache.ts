@@ -13,6 +13,6 @@ export function enableCompileCache(kind: 'daemon' | 'ctl'): string | null {
 		return null;
 	}
 	const directory = fileURLToPath(new URL(`../../compile-cache/${kind}`, import.meta.url));
-	module.enableCompileCache?.(directory);
+	module.enableCompileCache(directory);
 	return directory;
 }

@@ -1,5 +1,5 @@
 /**
- * Enables the compile caches, then starts the daemon (daemon.ts), a proxy (proxy.ts) or etcdutl. launch.ts has already checked the Node version. All
+ * Enables the compile caches, then starts the daemon (daemon.ts), a proxy (proxy.ts) or etcdutl. launcher.ts has already checked the Node version. All
  * other modules are imported dynamically, because a module loaded before the caches are enabled is recompiled at every startup.
  */
 

@@ -1,14 +1,10 @@
 /** Signal handling for commands that must release something before they exit. */
-import { setMaxListeners } from 'node:events';
-import { anySignal } from './library/any-signal.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
 /** Returns an AbortSignal that is aborted on the first SIGINT or SIGTERM. A second signal of the same kind ends the process immediately. */
 export function untilSignal(): AbortSignal {
 	const controller = new AbortController();
-	// Each concurrent task of a command may listen. Older versions of Node, on which ctl also runs, warn at more than 10 listeners.
-	setMaxListeners(0, controller.signal);
 	for (const signal of SIGNALS) {
 		process.once(signal, () => controller.abort(signal));
 	}
@@ -16,7 +12,7 @@ export function untilSignal(): AbortSignal {
 }
 
 export function aborted(...signals: readonly AbortSignal[]): Promise<void> {
-	const any = anySignal(signals);
+	const any = AbortSignal.any([...signals]);
 	return new Promise((resolve) => {
 		if (any.aborted) {
 			resolve();

@@ -239,7 +239,7 @@ async function bundle(folder, options) {
 		bundle: true,
 		format: 'cjs',
 		platform: 'node',
-		target: 'node20',
+		target: 'node26',
 		// A native import() would load Node's ES module loader.
 		supported: { 'dynamic-import': false },
 		define: { 'import.meta.url': 'moduleUrl' },

@@ -67,7 +67,7 @@ Version: ${debianVersionOf(version)}
 Architecture: ${architecture}
 Maintainer: ${maintainer}
 Installed-Size: ${kibibytes}
-Depends: libc6 (>= 2.34), libstdc++6 (>= 11), libgcc-s1, adduser, init-system-helpers (>= 1.52)
+Depends: libc6 (>= 2.34), libstdc++6 (>= 11), libatomic1, libgcc-s1, adduser, init-system-helpers (>= 1.52)
 Section: database
 Priority: optional
 Description: ${synopsis}

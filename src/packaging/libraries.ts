@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Architecture, DEBIAN_ARCHITECTURES } from './program.ts';
 import { run } from './tools.ts';
 
-const PACKAGES = ['libc6', 'libgcc-s1', 'libstdc++6', 'base-files'];
+const PACKAGES = ['libc6', 'libatomic1', 'libgcc-s1', 'libstdc++6', 'base-files'];
 /** The directory in which vulnerability scanners look for the list of installed packages. */
 const STATUS = 'var/lib/dpkg/status.d';
 /** Only licenses, the OS identification and the shared libraries are kept. */

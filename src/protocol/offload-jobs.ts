@@ -51,5 +51,4 @@ export type OffloadJob = ExportSnapshotJob | WriteSnapshotJob | PasswordJob;
 
 /** `text` is the job's result, or empty. `reason` is for the log, and never contains a password. With `fatal`, the member must exit. */
 export type OffloadResult =
-	| { readonly ok: true; readonly text: string }
-	| { readonly ok: false; readonly reason: string; readonly fatal?: FatalReason };
+	{ readonly ok: true; readonly text: string } | { readonly ok: false; readonly reason: string; readonly fatal?: FatalReason };

@@ -23,7 +23,7 @@ export function bufferedMessage(parts: readonly Uint8Array[]): StreamedMessage {
 /** `left` holds the remaining parts in reverse order. */
 function takePage(left: Uint8Array[]): MessagePage {
 	const pieces: Uint8Array[] = [];
-	for (let free = MESSAGE_PAGE_BYTES; free > 0 && left.length > 0; ) {
+	for (let free = MESSAGE_PAGE_BYTES; free > 0 && left.length > 0;) {
 		const part = left.pop() as Uint8Array;
 		pieces.push(part.subarray(0, free));
 		if (part.length > free) {

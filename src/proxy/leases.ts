@@ -4,7 +4,6 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { GRPC } from '../base/error-codes.ts';
-import { getOrInsert } from '../base/get-or-insert.ts';
 import { KEEP_ALIVES_MAX } from '../base/limits.ts';
 import type { Channel } from '../clients/library/channel.ts';
 import type { Call } from '../clients/library/connection.ts';
@@ -31,7 +30,7 @@ export class KeepAlives {
 	open(stream: RpcStream): RpcStreamEvents {
 		const metadata = metadataOf(stream);
 		const name = JSON.stringify([metadata['token'] ?? '', metadata['authorization'] ?? '']);
-		const link = getOrInsert(this.#links, name, () => new KeepAliveLink(this.#channel, metadata, () => this.#links.delete(name)));
+		const link = this.#links.getOrInsertComputed(name, () => new KeepAliveLink(this.#channel, metadata, () => this.#links.delete(name)));
 		return link.open(stream);
 	}
 

@@ -4,7 +4,6 @@
  */
 
 import { addBounded } from '../base/bounded-map.ts';
-import { getOrInsert } from '../base/get-or-insert.ts';
 import { etcdserverpb } from '../protocol/etcdpb/generated/messages.js';
 import { FieldReader } from '../protocol/etcdpb/proto-reader.ts';
 import type { RpcPeer } from '../protocol/interfaces/rpc-engine.ts';
@@ -185,7 +184,7 @@ export class ReadCache implements WatchListener {
 		this.#byId.set(entry.id, entry);
 		this.#bytes += entry.response.length;
 		if (entry.keys.single) {
-			getOrInsert(this.#singles, entry.keys.lo, () => new Set<CacheEntry>()).add(entry);
+			this.#singles.getOrInsertComputed(entry.keys.lo, () => new Set<CacheEntry>()).add(entry);
 		} else {
 			this.#ranges.add(entry);
 		}

@@ -10,8 +10,7 @@ import { Fifo } from './fifo.ts';
 
 /** A read from a local client, or one forwarded by another member. */
 export type ReadIndexRequest =
-	| { readonly origin: 'local'; readonly requestId: RequestId }
-	| { readonly origin: 'remote'; readonly from: Slot; readonly context: number };
+	{ readonly origin: 'local'; readonly requestId: RequestId } | { readonly origin: 'remote'; readonly from: Slot; readonly context: number };
 
 interface Acknowledgments {
 	/** The newest round that a quorum has acknowledged. */

@@ -6,7 +6,7 @@
 import { accessSync, constants, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
-import type { NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
+import type { PerformanceObserver } from 'node:perf_hooks';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
 
@@ -73,7 +73,7 @@ function saveBeforeCodeIsDiscarded(): PerformanceObserver {
 	const hooks = process.getBuiltinModule('node:perf_hooks');
 	let count = 0;
 	const observer = new hooks.PerformanceObserver((list) => {
-		const entries = list.getEntries() as readonly { readonly detail?: NodeGCPerformanceDetail }[];
+		const entries = list.getEntries() as readonly { readonly detail?: { readonly kind: number } }[];
 		count += entries.filter(({ detail }) => detail?.kind === hooks.constants.NODE_PERFORMANCE_GC_MAJOR).length;
 		if (count >= CODE_CACHE_AT_COLLECTIONS) {
 			saveCodeCache();

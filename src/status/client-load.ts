@@ -1,9 +1,9 @@
 /** The busiest clients and prefixes and the slowest requests of a cluster, as the dashboard and `top` show them. */
 
+import { must } from '../base/assert.ts';
 import { escapeControls } from '../base/text/escape-controls.ts';
 import type { MemberRow, SlowCall } from '../protocol/interfaces/dashboard-state.ts';
 import { READ_METHODS, WRITE_METHODS } from '../protocol/interfaces/metered-methods.ts';
-import { groupBy } from './group-by.ts';
 import { titleOf } from './member-title.ts';
 import { methodRatesOf, totalRateOf } from './method-rates.ts';
 import type { MemberScrape, StreamState } from './stream-state.ts';
@@ -81,9 +81,9 @@ export function prefixesOf(members: readonly MemberRow[], scrapes: StreamState['
 			writes: writes * allWrites,
 		}));
 	});
-	return [...groupBy(rates, ({ isV2, prefix }) => `${isV2} ${prefix}`).values()]
+	return [...Map.groupBy(rates, ({ isV2, prefix }) => `${isV2} ${prefix}`).values()]
 		.map((parts) => ({
-			...parts[0],
+			...must(parts[0] ?? null, 'a rate in each group'),
 			reads: parts.reduce((sum, { reads }) => sum + reads, 0),
 			writes: parts.reduce((sum, { writes }) => sum + writes, 0),
 		}))
@@ -93,7 +93,7 @@ export function prefixesOf(members: readonly MemberRow[], scrapes: StreamState['
 
 export function clientsOf(members: readonly MemberRow[]): readonly ClientRate[] {
 	const rates = members.flatMap((member) => (member.state?.callers ?? []).map((caller) => ({ ...caller, member: titleOf(member) })));
-	return [...groupBy(rates, ({ address }) => address)]
+	return [...Map.groupBy(rates, ({ address }) => address)]
 		.map(([address, parts]) => ({
 			address,
 			callsPerSecond: parts.reduce((sum, { perSecond }) => sum + perSecond, 0),

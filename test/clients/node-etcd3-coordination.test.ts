@@ -63,7 +63,7 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
 	'locks: work under one lock does not overlap': async ({ one, other }) => {
 		await one.put('counter').value(0);
 		const work = async (client: Etcd3): Promise<void> => {
-			for (let done = 0; done < 5; ) {
+			for (let done = 0; done < 5;) {
 				const outcome = await outcomeOf(
 					client.lock('counting').do(async () => {
 						const seen = (await client.get('counter').number()) ?? 0;
@@ -120,7 +120,7 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
 	'optimistic transactions (stm): concurrent transactions lose no update': async ({ one, other }) => {
 		await one.put('stm/balance').value(100);
 		const moveFive = async (client: Etcd3): Promise<void> => {
-			for (let done = 0; done < 5; ) {
+			for (let done = 0; done < 5;) {
 				const take = client.stm().transact(async (tx) => {
 					const balance = (await tx.get('stm/balance').number()) ?? 0;
 					await tx.put('stm/balance').value(balance - 1);

@@ -53,7 +53,7 @@ export class DiskTrace {
 		const bytes = readFileSync(this.#file);
 		const local = (path: Buffer): string => (path.length === 0 ? '' : relative(this.#directory, path.toString()));
 		const operations: Operation[] = [];
-		for (let at = 0; at < bytes.length; ) {
+		for (let at = 0; at < bytes.length;) {
 			const kind = must(KINDS[bytes.readUInt32LE(at)], 'a known kind of operation');
 			const dataAt = at + HEADER_BYTES + bytes.readUInt32LE(at + 16);
 			const end = dataAt + bytes.readUInt32LE(at + 20);

@@ -41,7 +41,7 @@ class Writer {
 
 	async put(count: number): Promise<void> {
 		const { engine } = this.#store;
-		for (const end = this.#written + count; this.#written < end; ) {
+		for (const end = this.#written + count; this.#written < end;) {
 			engine.write((view) => {
 				const state = readStoreState(view);
 				for (let i = 0; i < PUTS_PER_COMMIT; i++) {

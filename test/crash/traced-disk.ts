@@ -42,7 +42,7 @@ class Content {
 
 	apply({ offset, data }: Omit<FileChange, 'step'>): void {
 		const bytes = data ?? Buffer.alloc(Math.max(0, this.size - offset));
-		for (let done = 0; done < bytes.length; ) {
+		for (let done = 0; done < bytes.length;) {
 			const index = Math.floor((offset + done) / BLOCK);
 			const at = (offset + done) % BLOCK;
 			const part = bytes.subarray(done, done + BLOCK - at);
@@ -109,7 +109,7 @@ class TracedFile {
 
 /** Applies a random subset of the write's sectors. */
 function tear(content: Content, { offset, data }: { readonly offset: number; readonly data: Buffer }, random: Random): void {
-	for (let from = 0; from < data.length; ) {
+	for (let from = 0; from < data.length;) {
 		const to = from + SECTOR - ((offset + from) % SECTOR);
 		if (random.below(2) === 0) {
 			content.apply({ offset: offset + from, data: data.subarray(from, to) });

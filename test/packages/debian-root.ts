@@ -21,7 +21,7 @@ export class DebianRoot {
 
 	/** Copies `file` to /package.deb. */
 	constructor(file: string) {
-		run('mmdebstrap', ['--variant=essential', '--include=adduser,libstdc++6,etcd-server,etcd-client', 'bookworm', this.#directory]);
+		run('mmdebstrap', ['--variant=essential', '--include=adduser,libatomic1,libstdc++6,etcd-server,etcd-client', 'bookworm', this.#directory]);
 		copyFileSync(file, join(this.#directory, 'package.deb'));
 	}
 

@@ -152,12 +152,6 @@ function unexpected(verdicts: Verdicts, role: Role, by: 'etcd' | 'quorate'): rea
 	return SHAPES.flatMap((shape, i) => (verdicts[i] === isAccepted(shape, role, by) ? [] : [`${verdicts[i] ? 'accepts' : 'rejects'} ${shape.name}`]));
 }
 
-/** Like `unexpected`, for a process that runs on TEST_NODE. The OpenSSL of Node 22 has a lower security level, and accepts this key as etcd does. */
-function unexpectedOfProcess(verdicts: Verdicts, role: Role): readonly string[] {
-	const followsEtcd = (text: string) => /^22\./.test(process.env['TEST_NODE']) && text.endsWith('under a root CA: an RSA key of 1,024 bits');
-	return [...unexpected(verdicts, role, 'quorate').filter((text) => !followsEtcd(text)), ...unexpected(verdicts, role, 'etcd').filter(followsEtcd)];
-}
-
 test("certificates: a put from ctl passes through the proxy to members that use Kubernetes' layouts, and the proxy judges its clients", async () => {
 	const members = await useMembers();
 	const [upstream, own, user] = [filesOf(shapeNamed('under an intermediate CA: an empty subject')), filesOf(GOOD), filesOf(GOOD)];
@@ -167,18 +161,18 @@ test("certificates: a put from ctl passes through the proxy to members that use 
 	processes.push(proxy);
 	const put = await quorateCtl(proxy.clientUrl, [`--cacert=${user.ca}`, `--cert=${user.cert}`, `--key=${user.key}`, 'put', 'k', 'v']);
 	assert.equal(put.stdout, 'OK\n', put.stderr);
-	assert.deepEqual(unexpectedOfProcess(await verdictsOfListener(proxy.clientUrl), 'client'), []);
+	assert.deepEqual(unexpected(await verdictsOfListener(proxy.clientUrl), 'client', 'quorate'), []);
 	await proxy.kill();
 });
 
 test('certificates: the client port', async () => {
 	const [member] = await useMembers();
-	assert.deepEqual(unexpectedOfProcess(await verdictsOfListener(member.clientUrl), 'client'), []);
+	assert.deepEqual(unexpected(await verdictsOfListener(member.clientUrl), 'client', 'quorate'), []);
 });
 
 test('certificates: the peer port', async () => {
 	const [member] = await useMembers();
-	assert.deepEqual(unexpectedOfProcess(await verdictsOfListener(member.peerUrl), 'dialingPeer'), []);
+	assert.deepEqual(unexpected(await verdictsOfListener(member.peerUrl), 'dialingPeer', 'quorate'), []);
 });
 
 test('certificates: the session of an accepted client does not admit a client without a certificate', async () => {
@@ -217,7 +211,7 @@ test("certificates: etcd's peer port gives the results that the allow-list cases
 });
 
 test('certificates: ctl', async () => {
-	assert.deepEqual(unexpectedOfProcess(await verdictsOfCtl(ctlCommand([])), 'server'), []);
+	assert.deepEqual(unexpected(await verdictsOfCtl(ctlCommand([])), 'server', 'quorate'), []);
 });
 
 test('certificates: a member that dials a peer', async () => {

@@ -17,14 +17,14 @@ const SELECTED = new RegExp(process.env['SOURCES'] ?? '');
 const SOURCES = [
 	{ name: '3.5.9, upgraded from 3.4, with a replaced member, defragmented', version: DEBIAN, past: (pair) => age(pair, ['3.5.9']) },
 	{
-		name: '3.7.4, upgraded from 3.4, with a replaced member, defragmented',
+		name: '3.7.5, upgraded from 3.4, with a replaced member, defragmented',
 		version: DEBIAN,
-		past: (pair) => age(pair, ['3.5.37', '3.6.18', '3.7.4']),
+		past: (pair) => age(pair, ['3.5.37', '3.6.18', '3.7.5']),
 	},
 	{ name: '3.5.9, restored twice with a bump', version: '3.5.9', past: (pair) => bumpTwice(pair, '3.5.21') },
-	{ name: '3.7.4, restored twice with a bump', version: '3.7.4', past: (pair) => bumpTwice(pair, '3.7.4') },
+	{ name: '3.7.5, restored twice with a bump', version: '3.7.5', past: (pair) => bumpTwice(pair, '3.7.5') },
 	{ name: '3.5.21, restored, with the flags of k3s and RKE2', version: '3.5.21', past: (pair) => restoreAsK3s(pair, '3.5.21'), isK3s: true },
-	{ name: '3.7.4, restored, with the flags of k3s and RKE2', version: '3.7.4', past: (pair) => restoreAsK3s(pair, '3.7.4'), isK3s: true },
+	{ name: '3.7.5, restored, with the flags of k3s and RKE2', version: '3.7.5', past: (pair) => restoreAsK3s(pair, '3.7.5'), isK3s: true },
 ];
 
 async function age(pair: MigrationPair, versions: readonly string[]): Promise<void> {

@@ -68,8 +68,7 @@ export type KvResult =
 
 /** `ok` means that the request was applied, and `refused` that it was not. An `unknown` request may have been applied, or may still be. */
 export type Outcome =
-	| { readonly kind: 'ok'; readonly revision: number; readonly result: KvResult }
-	| { readonly kind: 'refused' | 'unknown'; readonly message: string };
+	{ readonly kind: 'ok'; readonly revision: number; readonly result: KvResult } | { readonly kind: 'refused' | 'unknown'; readonly message: string };
 
 export interface Operation {
 	readonly client: string;

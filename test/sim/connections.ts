@@ -3,7 +3,6 @@
  * member's traffic. The product's own rules (src/net/peers/admission.ts) decide which process is admitted, and which is a clone.
  */
 import type { Slot } from '../../src/base/brand.ts';
-import { getOrInsert } from '../../src/base/get-or-insert.ts';
 import { needsReverse, PeerAdmission } from '../../src/net/peers/admission.ts';
 import type { PeerAddress } from '../../src/protocol/interfaces/peer-links.ts';
 import type { SimLinks } from './links.ts';
@@ -74,7 +73,7 @@ export class Connections {
 	}
 
 	#link(from: SimLinks, to: Slot): Link {
-		return getOrInsert(this.#links.get(from), to, () => ({ admission: new PeerAdmission(), connection: null, dialError: null }));
+		return this.#links.get(from).getOrInsertComputed(to, () => ({ admission: new PeerAdmission(), connection: null, dialError: null }));
 	}
 
 	#check(from: SimLinks, to: PeerAddress): void {
@@ -156,7 +155,7 @@ export class Connections {
 		const { admission, connection } = this.#link(judge, process.slot);
 		const verdict = admission.judge(String(process.epoch));
 		// The simulator keeps its own evidence, so that a product that detects nothing cannot pass.
-		const isSeen = connection !== null && connection.answered > getOrInsert(connection.refused, process, () => connection.probes);
+		const isSeen = connection !== null && connection.answered > connection.refused.getOrInsertComputed(process, () => connection.probes);
 		this.#ports.network.carryPacket(judge, process, () => {
 			if (isSeen) {
 				this.#ports.seenBesideMember(process);

@@ -1,5 +1,5 @@
 /** fast-check with the seed of this run. Imported directly, the package would draw a new seed for each property. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { testSeed } from './seed.ts';
 
 fc.configureGlobal({ seed: testSeed() });

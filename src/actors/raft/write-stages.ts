@@ -6,7 +6,6 @@
  * the writes that they forward, but do not update the histograms.
  */
 import type { Slot } from '../../base/brand.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import { BUCKETS, Histogram } from '../../base/histogram.ts';
 import { histogram, type Metric } from '../../base/metric.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
@@ -70,7 +69,7 @@ export class WriteStages {
 		let next = Math.max(this.#next.get(by) ?? 0, this.#first);
 		const now = this.#clock();
 		for (; next < this.#end && (this.#last[next & MASK] as number) <= match; next++) {
-			getOrInsert(this.#acknowledged, by, newHistogram).observe(now - (this.#appendedAt[next & MASK] as number));
+			this.#acknowledged.getOrInsertComputed(by, newHistogram).observe(now - (this.#appendedAt[next & MASK] as number));
 		}
 		this.#next.set(by, next);
 	}

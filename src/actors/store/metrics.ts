@@ -1,7 +1,6 @@
 /** The store actor's metrics. Those that also exist in etcd use etcd's names. */
 
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import { BUCKETS, exponentialBounds, Histogram } from '../../base/histogram.ts';
 import { counter, gauge, histogram, type Metric, OutcomeTimes, refusedSnapshots, type Sample } from '../../base/metric.ts';
 import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
@@ -214,7 +213,7 @@ class ApplyTimes {
 	observe(command: CommandKind, isSuccess: boolean, seconds: number): void {
 		// etcd reports an expiry as a revocation, and a series must appear only once.
 		const kind = command === COMMAND_KIND.lease_expire ? COMMAND_KIND.lease_revoke : command;
-		getOrInsert(this.#times, kind, newTimes).observe(isSuccess, seconds);
+		this.#times.getOrInsertComputed(kind, newTimes).observe(isSuccess, seconds);
 	}
 
 	metric(): Metric {

@@ -7,7 +7,6 @@
  */
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import { encodeHeaderField } from '../../protocol/etcdpb/response-header.ts';
 import { encodeWatchEvents, joinEvents } from '../../protocol/etcdpb/watch-responses.ts';
 import type { Interest } from '../../state/watch/interest.ts';
@@ -95,7 +94,7 @@ export class StreamedResponses {
 	begin(watchers: readonly Watcher[], span: Span): void {
 		const byVariant = new Map<number, Watcher[]>();
 		for (const watcher of watchers) {
-			getOrInsert(byVariant, watcher.flags & VARIANT_MASK, (): Watcher[] => []).push(watcher);
+			byVariant.getOrInsertComputed(watcher.flags & VARIANT_MASK, (): Watcher[] => []).push(watcher);
 			watcher.stream.streamingWatchers++;
 		}
 		for (const members of byVariant.values()) {
@@ -159,7 +158,7 @@ export class StreamedResponses {
 		const headerField = encodeHeaderField(delivery.header);
 		const encodeHead = (isFragment: boolean): Uint8Array => encodeWatchEvents(headerField, id, { events: [], bytes: 0, isFragment });
 		const cursor = { group, lastHead: encodeHead(false), fragmentHead: encodeHead(true), responseIndex: 0, sub: 0, sentBytes: 0 };
-		getOrInsert(this.#cursors, stream, (): Cursor[] => []).push(cursor);
+		this.#cursors.getOrInsertComputed(stream, (): Cursor[] => []).push(cursor);
 		const sizes = group.events.responses.map(({ bytes }, index) => headOf(cursor, index).length + bytes);
 		delivery.post(stream, { kind: 'watch_streamed', stream: stream.number, sizes });
 		delivery.events += group.events.count;

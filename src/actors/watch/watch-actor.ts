@@ -10,7 +10,6 @@
  */
 import { unreachable } from '../../base/assert.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { Metric } from '../../base/metric.ts';
 import type { HeaderIds } from '../../protocol/etcdpb/response-header.ts';
 import {
@@ -339,7 +338,7 @@ export class WatchActor implements Actor<'watch'> {
 	#tickProgress(): void {
 		const byRevision = new Map<number, SharedResponse>();
 		const responseAt = (revision: number): SharedResponse =>
-			getOrInsert(byRevision, revision, () => new SharedResponse((id) => encodeWatchProgress({ ...this.#delivery.header, revision }, id)));
+			byRevision.getOrInsertComputed(revision, () => new SharedResponse((id) => encodeWatchProgress({ ...this.#delivery.header, revision }, id)));
 		this.#meter.reportProgress(() => this.#progress.tick((stream) => this.#reportProgress(stream, responseAt)));
 	}
 

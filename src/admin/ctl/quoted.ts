@@ -24,7 +24,7 @@ export function quoted(value: string | Uint8Array): string {
 		return `"${text}"`;
 	}
 	let result = '';
-	for (let at = 0; at < bytes.length; ) {
+	for (let at = 0; at < bytes.length;) {
 		const length = validLength(bytes, at);
 		result += length === 0 ? hex('\\x', bytes[at] ?? 0, 2) : escapeCharacter(bytes.toString('utf8', at, at + length));
 		at += Math.max(length, 1);
@@ -42,7 +42,7 @@ export function unquoted(text: string): string | null {
 		return null;
 	}
 	const parts: Buffer[] = [];
-	for (let at = 0; at < inner.length; ) {
+	for (let at = 0; at < inner.length;) {
 		const next = inner.indexOf('\\', at);
 		const literal = inner.slice(at, next === -1 ? inner.length : next);
 		if (literal.includes('"')) {

@@ -10,7 +10,7 @@ export function rawText(bytes: Buffer): string {
 		return text;
 	}
 	let result = '';
-	for (let at = 0; at < bytes.length; ) {
+	for (let at = 0; at < bytes.length;) {
 		const length = validLength(bytes, at);
 		result += length === 0 ? String.fromCharCode(BASE + (bytes[at] ?? 0)) : bytes.toString('utf8', at, at + length);
 		at += Math.max(length, 1);

@@ -19,8 +19,7 @@ export interface Parsed<Load = unknown> {
 	readonly flags: FlagValues;
 }
 export type ParseResult<Load = unknown> =
-	| Parsed<Load>
-	| { readonly kind: 'error'; readonly path: readonly Command<Load>[]; readonly problem: string };
+	Parsed<Load> | { readonly kind: 'error'; readonly path: readonly Command<Load>[]; readonly problem: string };
 
 export function parse<Load>(root: Command<Load>, argv: readonly string[]): ParseResult<Load> {
 	const { path, remaining } = findCommand(root, argv);

@@ -9,7 +9,6 @@ import { LIMIT_OPTIONS } from '../../config/options/limit.ts';
 import { longFromBigint, longFromNumber } from '../../protocol/etcdpb/long-id.ts';
 import { READY } from '../../runtime/logging/serving-lines.ts';
 import { type Change, changeOf } from './change.ts';
-import { deferred } from './deferred.ts';
 import type { Advance } from './progress.ts';
 import type { Child, Workspace } from './workspace.ts';
 
@@ -60,7 +59,7 @@ export class Copy {
 	readonly #grants = new Map<bigint, Promise<unknown>>();
 
 	constructor(workspace: Workspace, placement: string) {
-		const { promise, resolve } = deferred<void>();
+		const { promise, resolve } = Promise.withResolvers<void>();
 		this.ready = promise;
 		this.#child = workspace.start('the temporary member', [...IDENTITY, ...LISTENERS, ...LIMITS, `--placement=${placement}`], (line) => {
 			const event = orNull((): Readonly<Record<string, unknown>> => JSON.parse(line));

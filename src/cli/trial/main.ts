@@ -13,7 +13,6 @@ import type { SourceOptions } from '../../services/migration/source.ts';
 import { problemOfSource } from '../../services/migration/source-problems.ts';
 import { readTrialArguments, TRIAL, type TrialArguments } from './arguments.ts';
 import { checkConfiguration } from './configuration.ts';
-import { deferred } from './deferred.ts';
 import { Progress } from './progress.ts';
 import { type Findings, reportOf, textOf } from './report.ts';
 import { TrialSource } from './source.ts';
@@ -73,7 +72,7 @@ async function readSource({ flags }: TrialArguments): Promise<SourceOptions> {
 async function inWorkspace(args: TrialArguments, steps: (trial: Trial) => Promise<Findings>): Promise<Findings> {
 	// etcd's flags can have relative paths, and the workspace changes the working directory.
 	const configuration = await checkConfiguration({ argv: args.etcdFlags, environment: process.env });
-	const { promise: failure, reject: fail } = deferred<never>();
+	const { promise: failure, reject: fail } = Promise.withResolvers<never>();
 	const signals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGQUIT', ...(isOnTerminal() ? (['SIGHUP'] as const) : [])];
 	for (const signal of signals) {
 		process.on(signal, () => fail(new Failure(EXIT_SIGNAL_BASE + constants.signals[signal], 'the trial was interrupted, and its copy is removed')));

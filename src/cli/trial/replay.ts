@@ -10,7 +10,6 @@ import { longFromBigint } from '../../protocol/etcdpb/long-id.ts';
 import type { Backlog } from './backlog.ts';
 import { bytesOf, type Change, nameOf } from './change.ts';
 import type { Copy } from './copy.ts';
-import { deferred } from './deferred.ts';
 import type { ExpectedKeys } from './expected-keys.ts';
 
 export interface ReplayPorts {
@@ -40,7 +39,7 @@ export class Replay {
 	#isStopped = false;
 
 	constructor(ports: ReplayPorts) {
-		const { promise, reject } = deferred<never>();
+		const { promise, reject } = Promise.withResolvers<never>();
 		this.failure = promise;
 		this.#fail = reject;
 		this.#ports = ports;

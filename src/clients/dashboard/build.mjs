@@ -18,7 +18,7 @@ const { metafile } = await build({
 	bundle: true,
 	minify: true,
 	format: 'esm',
-	target: 'es2022',
+	target: 'es2024',
 	jsx: 'automatic',
 	jsxImportSource: 'preact',
 	legalComments: 'inline',

@@ -17,7 +17,7 @@ const forNode = await build({
 	...shared,
 	entryPoints: ['src/clients/library/node.ts'],
 	platform: 'node',
-	target: 'node20',
+	target: 'node26',
 	minifyWhitespace: true,
 	minifySyntax: true,
 	// Node prints the line of an uncaught error.

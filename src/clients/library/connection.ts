@@ -7,7 +7,6 @@ import { connect as connectPlain, isIP, type Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import { dialTls } from '../../net/trust/dial.ts';
 import { DETAILS_TRAILER, decodeAdvice } from '../../protocol/etcdpb/status-details.ts';
-import { anySignal } from './any-signal.ts';
 import { explainRefusal } from './refusal.ts';
 import { DroppedError, GRPC, type Outcome, outcomeOfHttpStatus, RpcError } from './rpc-error.ts';
 
@@ -418,7 +417,7 @@ class MessageReader {
 /** Rejects with the outcome `unsent` when the signal aborts or the timeout expires. */
 function endOf(signal: AbortSignal | undefined, timeoutMs: number | undefined): Promise<never> {
 	const time = timeoutMs === undefined ? [] : [AbortSignal.timeout(Math.ceil(timeoutMs))];
-	const end = anySignal([...(signal === undefined ? [] : [signal]), ...time]);
+	const end = AbortSignal.any([...(signal === undefined ? [] : [signal]), ...time]);
 	return new Promise((_, reject) => {
 		const ended = (): void =>
 			reject(new RpcError(signal?.aborted ? GRPC.cancelled : GRPC.deadlineExceeded, 'the call ended before a connection was established', 'unsent'));

@@ -110,7 +110,7 @@ async function untilKeyIsGone(
 	key: Uint8Array,
 	{ watchAfterMs, signal }: { readonly watchAfterMs: number; readonly signal: AbortSignal },
 ): Promise<void> {
-	for (let pause = watchAfterMs; !signal.aborted; ) {
+	for (let pause = watchAfterMs; !signal.aborted;) {
 		try {
 			await wait(pause, signal);
 			const { kvs, header } = await requests.repeatable('KV/Range', requestOf(key, { keysOnly: true }), { signal });

@@ -68,7 +68,7 @@ async function listOnce(requests: Requests, keys: Keys, options: ListOptions): P
 	const first = await readPage({}, limit);
 	const revision = options.revision ?? numberOf(first.header?.revision);
 	const entries: Entry[] = [];
-	for (let response = first; ; ) {
+	for (let response = first; ;) {
 		const got = (response.kvs ?? []).map((each) => new Entry(each));
 		for (const entry of got) {
 			entries.push(entry);

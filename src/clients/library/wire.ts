@@ -79,9 +79,7 @@ export interface WireCompare extends WireRange {
 }
 
 export type WireOperation =
-	| { readonly request_range: RangeRequest }
-	| { readonly request_put: PutRequest }
-	| { readonly request_delete_range: DeleteRequest };
+	{ readonly request_range: RangeRequest } | { readonly request_put: PutRequest } | { readonly request_delete_range: DeleteRequest };
 
 export interface TxnRequest {
 	readonly compare: readonly WireCompare[];

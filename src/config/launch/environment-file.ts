@@ -31,7 +31,7 @@ export function readEnvironmentFile(text: string, inherited: Environment): Resul
 	const ambiguous: string[] = [];
 	/** The value of each of the file's variables, or its source text if the value is unknown. */
 	const assigned = new Map<string, string>();
-	for (let at = 0; at < text.length; ) {
+	for (let at = 0; at < text.length;) {
 		const refuse = (problem: string): Result<never> => badConfig(`line ${text.slice(0, at).split('\n').length}: ${problem}`);
 		const ignored = IGNORED.exec(text.slice(at));
 		if (ignored !== null) {
@@ -80,7 +80,7 @@ function holdsFlags([name, value]: readonly [string, string]): boolean {
 function evaluate(raw: string, variables: ReadonlyMap<string, string | undefined>): string | null {
 	let value = '';
 	let quote = '';
-	for (let at = 0; at < raw.length; ) {
+	for (let at = 0; at < raw.length;) {
 		const [token = '', braced, bare] = (quote === "'" ? /^./s : /^(?:\$\{(\w+)\}|\$(\w+)|\$[({]|\\?.)/s).exec(raw.slice(at)) ?? [];
 		at += token.length;
 		let text: string | undefined = token;

@@ -19,8 +19,7 @@ export interface TlsCheck {
 }
 
 type PortCheck =
-	| { readonly kind: 'passed'; readonly material: TlsMaterial | null }
-	| { readonly kind: 'failed' | 'unchecked'; readonly text: string };
+	{ readonly kind: 'passed'; readonly material: TlsMaterial | null } | { readonly kind: 'failed' | 'unchecked'; readonly text: string };
 
 export async function checkTlsFiles(config: Config): Promise<TlsCheck> {
 	const client = await checkPort(config.clientTls, httpsHostsOf(config.advertiseClientUrls));

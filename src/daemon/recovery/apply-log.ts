@@ -31,7 +31,7 @@ export function applyLogToCopy(copy: string, { last, applied, mustReset }: Survi
 	try {
 		const entries = new StoreEntries({ id: '0', boot: NO_BOOT }, SILENT, new StoreMeter(process.uptime));
 		store.engine.read((view) => entries.reopen(view));
-		for (let next = applied.index + 1; next <= last.index; ) {
+		for (let next = applied.index + 1; next <= last.index;) {
 			const columns = opened.log.read(next as Index, (last.index + 1) as Index, READ_BYTES);
 			store.engine.write((view) => entries.execute(view, [columns], new BatchResponses(1)));
 			next += columns.terms.length;

@@ -4,7 +4,6 @@
  */
 import { compareBytes, copyBytes } from '../../base/bytes.ts';
 import type { ReadView, Tree, Visit, WriteView } from '../../base/engine.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import { type Change, SortedChanges } from './sorted-changes.ts';
 
 export class DraftView implements WriteView {
@@ -44,7 +43,7 @@ export class DraftView implements WriteView {
 	}
 
 	#of(tree: Tree): SortedChanges {
-		return getOrInsert(this.#changes, tree, () => new SortedChanges());
+		return this.#changes.getOrInsertComputed(tree, () => new SortedChanges());
 	}
 }
 

@@ -64,7 +64,7 @@ export function replayInto(view: DraftView, { directory, walDirectory, last }: R
 		const entries = new StoreEntries({ id: '0', boot: NO_BOOT }, SILENT, new StoreMeter(process.uptime));
 		entries.reopen(view);
 		const advance = (end: Index, onBatch: () => void): LogPosition => {
-			for (let next = readStoreState(view).appliedIndex + 1; next <= end; ) {
+			for (let next = readStoreState(view).appliedIndex + 1; next <= end;) {
 				const columns = upToMembership(opened.log.read(next as Index, (end + 1) as Index, READ_BYTES));
 				entries.execute(view, [columns], new BatchResponses(1));
 				next += columns.terms.length;

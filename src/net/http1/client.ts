@@ -1,5 +1,5 @@
 /**
- * The HTTP/1.1 client, and the only file that imports undici. `quorate ctl` runs it on Node 20, so it must not use undici's fetch. The peer port needs
+ * The HTTP/1.1 client, and the only file that imports undici. The peer port needs
  * upgrades, Unix sockets and rotating certificates, so peers/http-client.ts uses undici's classes directly.
  */
 import type { Readable } from 'node:stream';

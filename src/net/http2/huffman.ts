@@ -19,7 +19,7 @@ const SHORT_CODES: Uint16Array = (() => {
 export function decodeHuffman(bytes: Uint8Array, lo: number, hi: number): string | null {
 	const end = 8 * hi;
 	let text = '';
-	for (let at = 8 * lo; at < end; ) {
+	for (let at = 8 * lo; at < end;) {
 		const short = SHORT_CODES[peekByte(bytes, at, hi)] as number;
 		if (short !== 0 && at + (short & 15) <= end) {
 			text += String.fromCharCode(short >> 4);

@@ -4,7 +4,6 @@
  */
 import type { Socket } from 'node:net';
 import type { Duplex, Readable } from 'node:stream';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import { LEASE_BATCHES_MAX } from '../../base/limits.ts';
 import { splitUrl } from '../../config/urls.ts';
 import { UPGRADE_REFUSED, UPGRADE_REMEDY } from '../../protocol/upgrade-refusal.ts';
@@ -170,7 +169,7 @@ export class ConnectionPool {
 
 	#pool(request: PeerRequest): Pool {
 		const { origin } = endpointOf(request.url);
-		return getOrInsert(this.#pools, request.url, () => {
+		return this.#pools.getOrInsertComputed(request.url, () => {
 			if (this.#pools.size >= POOLED_ORIGINS_MAX) {
 				this.close();
 			}

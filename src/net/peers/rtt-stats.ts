@@ -1,7 +1,6 @@
 /** RTT statistics for one peer over the last minute and the last hour. The totals since startup are in meters.ts. */
 
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import { gauge, type Metric } from '../../base/metric.ts';
 import { quantile } from '../../base/quantile.ts';
 import type { HourRttStats, LatencyStats, RecentRttStats } from '../../protocol/messages.ts';
@@ -122,7 +121,7 @@ export class HourRtts {
 	#minuteAt(at: number): Minute {
 		const number = Math.floor(at / MILLISECONDS_PER_MINUTE);
 		this.#dropThrough(number - MINUTES);
-		return getOrInsert(this.#minutes, number, () => ({ counts: new Uint16Array(BUCKETS), maximum: 0, late: 0, lost: 0 }));
+		return this.#minutes.getOrInsertComputed(number, () => ({ counts: new Uint16Array(BUCKETS), maximum: 0, late: 0, lost: 0 }));
 	}
 
 	/** Drops the minute `newest` and all earlier ones. */

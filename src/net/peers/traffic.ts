@@ -1,7 +1,6 @@
 /** Traffic metrics per peer, under etcd's metric names. */
 
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import { BUCKETS, Histogram } from '../../base/histogram.ts';
 import { counter, gauge, histogram, type Metric, type Sample } from '../../base/metric.ts';
 
@@ -52,7 +51,7 @@ export class PeerTraffic {
 	}
 
 	of(id: string): Traffic {
-		return getOrInsert(this.#members, id, newTraffic);
+		return this.#members.getOrInsertComputed(id, newTraffic);
 	}
 
 	/** `active` holds the IDs of the members that are connected. */

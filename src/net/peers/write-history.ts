@@ -2,7 +2,6 @@
  * The history of each member's client writes for the last hour and day. A member sends the totals of its own writes to its peers, which keep a copy.
  * The history is in memory, so it would otherwise be lost with the very member whose failure an operator is investigating.
  */
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { RttHistory, RttSeries } from '../../protocol/messages.ts';
 import { addWrites, NO_WRITES, type WriteHistory, type WriteSeries, type WriteStep, type WriteTotals } from '../../protocol/write-history.ts';
 import { DAY_HISTORY, HOUR_HISTORY, roundDuration, type StepOptions, TimeSteps } from './time-steps.ts';
@@ -45,7 +44,10 @@ export class WriteHistories {
 
 	/** The totals are dated by their arrival, so the members' clocks need not agree. */
 	note(id: string, totals: WriteTotals): void {
-		const { hour, day } = getOrInsert(this.#members, id, () => ({ hour: new WriteRecorder(HOUR_HISTORY), day: new WriteRecorder(DAY_HISTORY) }));
+		const { hour, day } = this.#members.getOrInsertComputed(id, () => ({
+			hour: new WriteRecorder(HOUR_HISTORY),
+			day: new WriteRecorder(DAY_HISTORY),
+		}));
 		const now = this.#ports.now();
 		hour.note(now, totals);
 		day.note(now, totals);

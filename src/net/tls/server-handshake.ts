@@ -2,7 +2,7 @@
  * Performs the server's side of a TLS handshake, and reports which certificates the client has sent.
  *
  * Invariant: a listener never requests a client's chain from Node. getPeerX509Certificate keeps about 8 KiB for each certificate, for ever or for
- * many garbage collections, and before Node 24.24, tls.Server calls it itself. getPeerCertificate(true) links certificates without checking their signatures,
+ * many garbage collections. getPeerCertificate(true) links certificates without checking their signatures,
  * and crashes on some keys (net/trust/curves.ts). The leaf therefore comes from OpenSSL's session, and the others from the recorded handshake.
  */
 

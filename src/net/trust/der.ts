@@ -25,7 +25,7 @@ const DEPTH_MAX = 32;
 /** Throws unless `bytes` is a series of complete elements. Like Go, and unlike OpenSSL, it rejects the other forms of length that BER allows. */
 export function elementsIn(bytes: Buffer): readonly Element[] {
 	const elements: Element[] = [];
-	for (let offset = 0; offset < bytes.length; ) {
+	for (let offset = 0; offset < bytes.length;) {
 		const { tag, content, end, isDer } = elementAt(bytes, offset);
 		requireValid(isDer, 'encoding');
 		elements.push({ tag, content });
@@ -36,7 +36,7 @@ export function elementsIn(bytes: Buffer): readonly Element[] {
 
 /** Accepts every form of length, and reads only as far as the caller iterates. */
 export function* berElementsIn(bytes: Buffer): Iterable<Element> {
-	for (let offset = 0; offset < bytes.length; ) {
+	for (let offset = 0; offset < bytes.length;) {
 		const element = elementAt(bytes, offset);
 		yield element;
 		offset = element.end;

@@ -44,7 +44,7 @@ export interface AddonOptions {
 }
 
 /** The version for which the patches were reviewed. */
-const LMDB_VERSION = '3.5.9';
+const LMDB_VERSION = '3.5.12';
 const LIBRARY = 'dependencies/lmdb/libraries/liblmdb';
 const LZ4 = 'dependencies/lz4/lib';
 const BINDINGS = ['lmdb-js', 'writer', 'env', 'compression', 'ordered-binary', 'misc', 'txn', 'dbi', 'cursor', 'v8-functions'];

@@ -86,7 +86,7 @@ export function joinEvents({ events, bytes }: Pick<Chunk, 'events' | 'bytes'>): 
 
 function fillWithEvents(bytes: Uint8Array, start: number, events: readonly EventBytes[]): Uint8Array {
 	let at = start;
-	for (let i = 0; i < events.length; ) {
+	for (let i = 0; i < events.length;) {
 		const { bytes: from, lo, hi } = events[i] as EventBytes;
 		let end = hi;
 		for (i++; events[i]?.lo === end && events[i]?.bytes === from; i++) {

@@ -13,7 +13,7 @@ export interface WatchTail {
 
 export function decodeWatchTail(bytes: Uint8Array, eventsMax: number): WatchTail {
 	let events = 0;
-	for (const fields = new FieldReader(bytes); fields.next(); ) {
+	for (const fields = new FieldReader(bytes); fields.next();) {
 		events += fields.number === EVENTS_FIELD ? 1 : 0;
 	}
 	const skipped = Math.max(0, events - eventsMax);

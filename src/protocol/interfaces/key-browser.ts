@@ -79,8 +79,7 @@ export interface LeaseTtl {
 
 /** Keys that a user may read. `end` is exclusive, and null if the range is unbounded. */
 export type Readable =
-	| { readonly kind: 'prefix' | 'key'; readonly key: string }
-	| { readonly kind: 'range'; readonly key: string; readonly end: string | null };
+	{ readonly kind: 'prefix' | 'key'; readonly key: string } | { readonly kind: 'range'; readonly key: string; readonly end: string | null };
 
 export interface KeyAccess {
 	/** Null if the user may read all keys. */

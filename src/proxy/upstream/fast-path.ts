@@ -6,7 +6,6 @@
  */
 import type { ConnectionOptions } from 'node:tls';
 import { backoffMs } from '../../base/duration.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { RpcPeer } from '../../protocol/interfaces/rpc-engine.ts';
 import { type Cancelable, FastLink, type UpstreamResponse } from './fast-link.ts';
 import { HeaderBlocks } from './header-blocks.ts';
@@ -68,7 +67,7 @@ export class FastPath {
 		if (endpoint === undefined || this.#isClosed) {
 			return;
 		}
-		const dedicated = getOrInsert(this.#dedicated, connection, () => ({
+		const dedicated = this.#dedicated.getOrInsertComputed(connection, () => ({
 			link: new FastLink(endpoint, this.#tls, () => this.#dedicated.delete(connection)),
 			heads: new HeaderBlocks(endpoint),
 			calls: 0,

@@ -17,8 +17,7 @@ export interface Checked {
 
 /** `refused` means that the caller lacks permission, and `unavailable` that no member responded. */
 export type CheckOutcome =
-	| ({ readonly kind: 'allowed' } & Checked)
-	| { readonly kind: 'refused' | 'unavailable'; readonly code: number; readonly text: string };
+	({ readonly kind: 'allowed' } & Checked) | { readonly kind: 'refused' | 'unavailable'; readonly code: number; readonly text: string };
 
 export interface CheckRequest {
 	readonly token: string;

@@ -1,5 +1,4 @@
 /** The proxy's upstream Watch streams ("links"), one per auth token. Without authentication, there is a single link. */
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import { type LinkEvents, type LinkOptions, WatchLink } from './link.ts';
 import type { Source } from './source.ts';
 
@@ -53,7 +52,7 @@ export class Links {
 
 	add(source: Source): void {
 		const { token } = source;
-		getOrInsert(this.#links, token, () => new WatchLink(token, this.#options, this.#events)).add(source);
+		this.#links.getOrInsertComputed(token, () => new WatchLink(token, this.#options, this.#events)).add(source);
 	}
 
 	remove(source: Source): void {

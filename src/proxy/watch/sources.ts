@@ -1,5 +1,4 @@
 /** Indexes the proxy's sources (upstream watchers, see source.ts) by token and key range, to find one that covers a client watcher's keys. */
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import { RangeTree } from '../../state/watch/range-tree.ts';
 import type { WatchedKeys } from '../../state/watch/watched-keys.ts';
 import type { Source } from './source.ts';
@@ -18,7 +17,7 @@ export class Sources {
 
 	add(source: Source): void {
 		this.all.add(source);
-		getOrInsert(this.#byToken, source.token, () => new SourcesOfToken()).add(source);
+		this.#byToken.getOrInsertComputed(source.token, () => new SourcesOfToken()).add(source);
 	}
 
 	remove(source: Source): void {

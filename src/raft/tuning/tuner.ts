@@ -10,7 +10,6 @@
  */
 import type { Slot } from '../../base/brand.ts';
 import { ELECTION_MARGIN, FSYNCS_PER_ELECTION, GAPS_PER_ELECTION, RTTS_PER_ELECTION } from '../../base/election-factors.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import { quantile } from '../../base/quantile.ts';
 import type { TimingReply } from '../message.ts';
 import type { LeaderState } from '../role-state.ts';
@@ -198,7 +197,7 @@ export class Tuner {
 	}
 
 	#timesOf(voter: Slot): VoterTimes {
-		return getOrInsert(this.#voters, voter, () => new VoterTimes());
+		return this.#voters.getOrInsertComputed(voter, () => new VoterTimes());
 	}
 }
 

@@ -4,7 +4,6 @@
  */
 import { constants, fstatSync, openSync, writeSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import { withoutAliases } from '../../storage/fs/held-directories.ts';
 
 export const STANDARD_OUTPUT = 1;
@@ -21,7 +20,7 @@ const sleeper = new Int32Array(new SharedArrayBuffer(4));
  * Returns a non-blocking equivalent of the descriptor. The first call must come from the main thread, as workers cannot make a socket non-blocking.
  */
 export function unblocked(descriptor: number): number {
-	return getOrInsert(opened, descriptor, () => open(descriptor));
+	return opened.getOrInsertComputed(descriptor, () => open(descriptor));
 }
 
 /** Writes the whole text to standard error. Gives up after a short timeout if the reader is not accepting data. */

@@ -5,7 +5,6 @@
 
 import type { Actor, Outbox } from '../../actors/actor.ts';
 import { assert } from '../../base/assert.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { Metric } from '../../base/metric.ts';
 import { type Address, addressKey } from '../../config/settings/roles.ts';
 import { decodeFrame } from '../../protocol/frame.ts';
@@ -125,7 +124,7 @@ export class Host implements Executor {
 		const findRoute = (role: Role, workerId: number): Outbound | Mailbox => {
 			const channel = channels.get(addressKey({ role, workerId }));
 			const route = channel === undefined ? this.#mailbox({ role, workerId }) : openOutbound(channel);
-			getOrInsert(routes, role, (): (Outbound | Mailbox)[] => [])[workerId] = route;
+			routes.getOrInsertComputed(role, (): (Outbound | Mailbox)[] => [])[workerId] = route;
 			return route;
 		};
 		const post = (to: Role, message: AnyMessage, workerId = 0): void => {
@@ -149,7 +148,7 @@ export class Host implements Executor {
 			mailbox.actor = actor;
 			mailbox.tick = options.tickMilliseconds ?? this.#options.tickMilliseconds;
 			const intervals = { tickMilliseconds: mailbox.tick, heartbeatMilliseconds: this.#options.tickMilliseconds };
-			getOrInsert(this.#timers, mailbox.tick, () => new TickTimer(intervals, () => this.#schedule()));
+			this.#timers.getOrInsertComputed(mailbox.tick, () => new TickTimer(intervals, () => this.#schedule()));
 			mailbox.afterIteration = options.afterIteration;
 			actor.start?.();
 			for (const message of mailbox.early.splice(0)) {

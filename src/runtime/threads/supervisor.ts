@@ -3,7 +3,6 @@
 import { randomBytes } from 'node:crypto';
 import { must } from '../../base/assert.ts';
 import { EXIT_CODES, type FatalReason } from '../../base/exit-codes.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import { POD_LEAVE_MILLISECONDS_MAX } from '../../base/limits.ts';
 import type { Metric } from '../../base/metric.ts';
 import type { MetricsScope } from '../../base/shown-metrics.ts';
@@ -156,7 +155,7 @@ export class Supervisor {
 	}
 
 	#scrape(scope: MetricsScope): Promise<string> {
-		return getOrInsert(this.#pages, scope, () => this.#writePage(scope).finally(() => this.#pages.delete(scope)));
+		return this.#pages.getOrInsertComputed(scope, () => this.#writePage(scope).finally(() => this.#pages.delete(scope)));
 	}
 
 	async #writePage(scope: MetricsScope): Promise<string> {

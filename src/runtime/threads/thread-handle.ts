@@ -5,7 +5,6 @@
 
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { must } from '../../base/assert.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { MetricsScope } from '../../base/shown-metrics.ts';
 import type { ControlReply, ControlRequest, Done, Failure } from '../../protocol/control-messages.ts';
 import type { OffloadJob, OffloadResult } from '../../protocol/offload-jobs.ts';
@@ -61,7 +60,9 @@ export class ThreadHandle {
 	/** Returns the thread's metrics as JSON, or the previous result if the thread is blocked. Calls for one scope must not overlap. */
 	metrics(scope: MetricsScope): Promise<string> {
 		const collect = async (): Promise<string> => must((await this.request({ kind: 'collect_metrics', scope })).metrics, 'the metrics of a thread');
-		return getOrInsert(this.#metrics, scope, () => new StaleFallbackQuery(collect, { milliseconds: METRICS_MILLISECONDS, fallback: '[]' })).get();
+		return this.#metrics
+			.getOrInsertComputed(scope, () => new StaleFallbackQuery(collect, { milliseconds: METRICS_MILLISECONDS, fallback: '[]' }))
+			.get();
 	}
 
 	/** Ends the task and closes the pool. */

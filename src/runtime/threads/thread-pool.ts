@@ -1,5 +1,5 @@
 /** Opens worker thread pools for actors (thread-handle.ts) and for offloaded jobs (offload.ts). This is the only importer of piscina. */
-import type { ResourceLimits, TransferListItem } from 'node:worker_threads';
+import type { ResourceLimits, Transferable } from 'node:worker_threads';
 import { Piscina } from 'piscina';
 import { MEBIBYTE } from '../../base/bytes.ts';
 import { FatalError } from '../../base/exit-codes.ts';
@@ -18,7 +18,7 @@ export interface ThreadPool {
 	/** True if tasks run on the caller's thread, without being copied. */
 	readonly isMainThread?: boolean;
 	/** `name` selects an export of the entry point other than the default. */
-	run(task: unknown, options?: { readonly name?: string; readonly transferList?: readonly TransferListItem[] }): Promise<unknown>;
+	run(task: unknown, options?: { readonly name?: string; readonly transferList?: Transferable[] }): Promise<unknown>;
 	on(event: 'error', listener: (error: unknown) => void): unknown;
 	/** Waits for running tasks, then closes the pool. */
 	close(): Promise<void>;
@@ -66,6 +66,7 @@ function threadLimitError(cause: Error): Error {
 }
 
 function openPiscina(entry: URL, data: unknown, resourceLimits: ResourceLimits): ThreadPool {
+	// Piscina derives the type of transferList from the wrong overload of Node's postMessage.
 	return new Piscina({
 		filename: entry.href,
 		minThreads: 1,
@@ -77,5 +78,5 @@ function openPiscina(entry: URL, data: unknown, resourceLimits: ResourceLimits):
 		idleTimeout: 0x7fffffff,
 		resourceLimits,
 		closeTimeout: CLOSE_MILLISECONDS,
-	});
+	}) as unknown as ThreadPool;
 }

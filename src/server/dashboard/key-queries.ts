@@ -45,7 +45,7 @@ export function listKeys(view: ReadView, request: ListRequest, counting: Countin
 	const rows: ListedRow[] = [];
 	let scanned = 0;
 	let next: string | null = null;
-	for (let lo: Uint8Array | null = request.lo; lo !== null; ) {
+	for (let lo: Uint8Array | null = request.lo; lo !== null;) {
 		let folder = null as Uint8Array | null;
 		let before = lo;
 		LATEST.scan(view, { lo: lo.length === 0 ? ZERO : lo, hi, single: false }, (key, record) => {

@@ -3,7 +3,6 @@ import type { CallMeter } from '../../base/call-meter.ts';
 import { bytesAsText } from '../../base/text-encoding.ts';
 import type { MethodCounts } from '../../protocol/interfaces/dashboard-state.ts';
 import { isV2Method, type V2Method } from '../../protocol/interfaces/metered-methods.ts';
-import { groupBy } from '../../status/group-by.ts';
 import { decoded } from '../grpc/service-context.ts';
 import { RPCS, type RpcPath } from '../rpc-table.ts';
 
@@ -48,7 +47,7 @@ export function countsOf(methods: readonly ObservedMethod[]): readonly MethodCou
 
 /** Adds up the counts of several API workers. */
 export function mergeCounts(all: readonly MethodCounts[]): readonly MethodCounts[] {
-	return [...groupBy(all, ({ method }) => method)].map(([method, parts]) => ({
+	return [...Map.groupBy(all, ({ method }) => method)].map(([method, parts]) => ({
 		method,
 		counts: Array.from({ length: Math.max(...parts.map(({ counts }) => counts.length)) }, (_, bucket) =>
 			parts.reduce((sum, { counts }) => sum + (counts[bucket] ?? 0), 0),

@@ -5,11 +5,9 @@
 
 import { must } from '../../base/assert.ts';
 import type { CallMeter, CallSampler, MeteredCall } from '../../base/call-meter.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { CallerState, PrefixState } from '../../protocol/interfaces/dashboard-state.ts';
 import { isV2Method, READ_METHODS, WRITE_METHODS } from '../../protocol/interfaces/metered-methods.ts';
 import type { SampledRate } from '../../protocol/thread-messages.ts';
-import { groupBy } from '../../status/group-by.ts';
 import { keyOf, type ObservedMethod } from './observed-methods.ts';
 
 export interface SamplerPorts {
@@ -93,7 +91,7 @@ export class RequestSampler implements CallSampler {
 		const seconds = Math.min(WINDOW_SECONDS, now - this.#began);
 		const rates = new Map<string, Omit<SampledRate, 'perSecond'> & { perSecond: number }>();
 		for (const { client, access, isV2, prefix, calls } of seconds < SPAN_SECONDS_MIN ? [] : this.#samples) {
-			getOrInsert(rates, `${client} ${access} ${isV2} ${prefix}`, () => ({ client, access, isV2, prefix, perSecond: 0 })).perSecond +=
+			rates.getOrInsertComputed(`${client} ${access} ${isV2} ${prefix}`, () => ({ client, access, isV2, prefix, perSecond: 0 })).perSecond +=
 				calls / seconds;
 		}
 		return [...rates.values()];
@@ -134,7 +132,7 @@ export class RequestSampler implements CallSampler {
 
 /** `rates` are those of all API workers. Returns the busiest clients first. */
 export function busiestCallers(rates: readonly SampledRate[]): readonly CallerState[] {
-	return [...groupBy(rates, ({ client }) => client)]
+	return [...Map.groupBy(rates, ({ client }) => client)]
 		.flatMap(([address, own]) => (address === null ? [] : [{ address, perSecond: rounded(sumOf(own)) }]))
 		.sort((a, b) => b.perSecond - a.perSecond)
 		.slice(0, CALLERS_MAX);
@@ -146,12 +144,12 @@ export function busiestPrefixes(rates: readonly SampledRate[]): readonly PrefixS
 	const shareOf = (own: readonly SampledRate[], access: 'read' | 'write'): number =>
 		totals[access] === 0 ? 0 : rounded(sumOf(own, access) / totals[access]);
 	const keyed = rates.filter(({ prefix }) => prefix !== '');
-	return [...groupBy(keyed, ({ isV2, prefix }) => `${isV2} ${prefix}`).values()]
+	return [...Map.groupBy(keyed, ({ isV2, prefix }) => `${isV2} ${prefix}`).values()]
 		.map((own) => ({ own, perSecond: sumOf(own) }))
 		.sort((a, b) => b.perSecond - a.perSecond)
 		.slice(0, PREFIXES_MAX)
 		.map(({ own }) => {
-			const { prefix, isV2 } = own[0];
+			const { prefix, isV2 } = must(own[0] ?? null, 'a rate in each group');
 			return { prefix, ...(isV2 ? { isV2 } : {}), reads: shareOf(own, 'read'), writes: shareOf(own, 'write') };
 		});
 }

@@ -1,6 +1,5 @@
 /** Exports the per-method gRPC meters as Prometheus metrics, under the names that go-grpc-prometheus and etcd use. */
 import type { CallMeter } from '../../base/call-meter.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import { counter, histogram, type Labels, type Metric, type Sample } from '../../base/metric.ts';
 import { sampleName } from '../../base/metric-page.ts';
 import { RPCS, type RpcPath } from '../rpc-table.ts';
@@ -53,7 +52,7 @@ function handledCalls(methods: readonly MeteredMethod[]): Metric {
 	const values: Sample[] = [];
 	let zeros = '';
 	for (const row of methods) {
-		const lines = getOrInsert(ZERO_LINES, row, () => zeroLinesOf(row));
+		const lines = ZERO_LINES.getOrInsertComputed(row, () => zeroLinesOf(row));
 		if (row.meter.handled.every((calls) => calls === 0)) {
 			zeros += lines.all;
 			continue;

@@ -1,6 +1,5 @@
 /** An index for finding a request's tenants by key prefix, user or role. The index is rebuilt whenever the tenants change. */
 
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { AuthTable } from '../../state/auth/auth-table.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import type { StoredTenant } from '../../state/tenants/tenant.ts';
@@ -16,12 +15,12 @@ export class TenantIndex<T extends { readonly tenant: StoredTenant }> {
 	constructor(all: readonly T[]) {
 		for (const each of all) {
 			const { prefix, user, role } = each.tenant;
-			getOrInsert(this.#byPrefix, textOf(prefix, prefix.length), (): T[] => []).push(each);
+			this.#byPrefix.getOrInsertComputed(textOf(prefix, prefix.length), (): T[] => []).push(each);
 			if (user !== '') {
-				getOrInsert(this.#byUser, user, (): T[] => []).push(each);
+				this.#byUser.getOrInsertComputed(user, (): T[] => []).push(each);
 			}
 			if (role !== '') {
-				getOrInsert(this.#byRole, role, (): T[] => []).push(each);
+				this.#byRole.getOrInsertComputed(role, (): T[] => []).push(each);
 			}
 		}
 		this.#lengths = [...new Set(all.map(({ tenant }) => tenant.prefix.length))].sort((a, b) => a - b);

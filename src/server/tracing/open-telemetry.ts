@@ -6,13 +6,13 @@ import { ROOT_CONTEXT, type Span, SpanKind, SpanStatusCode, type Tracer, trace }
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-grpc';
 import { resourceFromAttributes } from '@opentelemetry/resources';
 import {
-	BasicTracerProvider,
 	BatchSpanProcessor,
 	ParentBasedSampler,
 	type ReadableSpan,
 	type SpanExporter,
 	TraceIdRatioBasedSampler,
-} from '@opentelemetry/sdk-trace-base';
+	TracerProvider,
+} from '@opentelemetry/sdk-trace';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import type { Traceparent } from '../../base/traceparent.ts';
 import type { TracingSettings } from '../../config/settings/tracing.ts';
@@ -52,14 +52,14 @@ export interface TracedMember {
 
 export function openTraces({ address, serviceName, instanceId, samplingRate }: TracingSettings, { version, logger }: TracedMember): CallTraces {
 	const exporter = new OTLPTraceExporter({ url: /^https?:\/\//.test(address) ? address : `http://${address}` });
-	const provider = new BasicTracerProvider({
+	const provider = new TracerProvider({
 		resource: resourceFromAttributes({
 			'service.name': serviceName,
 			'service.version': version,
 			...(instanceId === '' ? {} : { 'service.instance.id': instanceId }),
 		}),
 		sampler: new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(samplingRate / RATE_DENOMINATOR) }),
-		spanProcessors: [new BatchSpanProcessor(new LoggingExporter(exporter, address, logger))],
+		spanProcessors: [new BatchSpanProcessor({ exporter: new LoggingExporter(exporter, address, logger) })],
 	});
 	const tracer = provider.getTracer('quorate', version);
 	return {

@@ -4,7 +4,6 @@
  * event. This cuts the CPU time per poll during the fan-out from 25-33 us to 8-12 us (measured on a busy 2-core machine).
  */
 import type { ServerResponse } from 'node:http';
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { V2WatchEvent } from '../../protocol/interfaces/v2-watches.ts';
 
 /** The number of responses that are ended immediately in an event loop iteration, unless others are deferred already. */
@@ -42,7 +41,7 @@ export class LongPollResponder {
 	/** Returns the event as a chunk, followed by the terminating chunk (RFC 9112, 7.1). */
 	#lastChunk(event: V2WatchEvent): Buffer {
 		const { json } = event;
-		return getOrInsert(this.#chunks, event, () =>
+		return this.#chunks.getOrInsertComputed(event, () =>
 			Buffer.concat([Buffer.from(`${json.length.toString(16)}\r\n`), json, Buffer.from('\r\n0\r\n\r\n')]),
 		);
 	}

@@ -24,8 +24,7 @@ export interface Parameters {
 }
 
 export type Parsed =
-	| { readonly ok: true; readonly parameters: Parameters }
-	| { readonly ok: false; readonly error: V2ErrorName; readonly cause: string };
+	{ readonly ok: true; readonly parameters: Parameters } | { readonly ok: false; readonly error: V2ErrorName; readonly cause: string };
 
 const TRUE: ReadonlySet<string> = new Set(['1', 't', 'T', 'TRUE', 'true', 'True']);
 const FALSE: ReadonlySet<string> = new Set(['0', 'f', 'F', 'FALSE', 'false', 'False']);

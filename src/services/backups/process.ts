@@ -22,7 +22,7 @@ function exitImmediately(): void {
 
 function writeLine(descriptor: number, line: Outcome | BackupProgress): void {
 	const bytes = Buffer.from(`${JSON.stringify(line)}\n`);
-	for (let written = 0; written < bytes.length; ) {
+	for (let written = 0; written < bytes.length;) {
 		try {
 			written += writeSync(descriptor, bytes, written);
 		} catch (error) {

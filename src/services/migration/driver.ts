@@ -4,7 +4,6 @@
  * state.
  */
 import { randomUUID } from 'node:crypto';
-import { setMaxListeners } from 'node:events';
 import { must } from '../../base/assert.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { type Migration, needsSource } from '../../state/migration/record.ts';
@@ -93,7 +92,6 @@ export class Driver {
 		};
 		const ended = new AbortController();
 		const signal = AbortSignal.any([outer, ended.signal]);
-		setMaxListeners(0, signal);
 		signal.addEventListener('abort', close);
 		try {
 			outer.throwIfAborted();

@@ -123,7 +123,7 @@ async function forgetMissing({ local, step, signal }: Session, { mains, subs }: 
 		const at = partitionPoint(0, mains.length, (i) => (mains[i] ?? 0) < main || (mains[i] === main && (subs[i] ?? 0) < sub));
 		return mains[at] === main && subs[at] === sub;
 	};
-	for (let lo: Uint8Array | null = EMPTY_BYTES; lo !== null; ) {
+	for (let lo: Uint8Array | null = EMPTY_BYTES; lo !== null;) {
 		const range = { lo, hi: null, single: false };
 		const tombstones: Uint8Array[] = [];
 		let count = 0;

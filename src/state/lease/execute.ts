@@ -69,7 +69,7 @@ export function* executeRevoke(context: LeaseContext, { id }: RevokeOperation): 
 		return refuse(CODES.lease_not_found.code);
 	}
 	const mutation = new Mutation(context);
-	for (let hasMore = true; hasMore; ) {
+	for (let hasMore = true; hasMore;) {
 		// Deleting a key detaches it, so each batch starts at the first remaining key.
 		const keys = [...LEASES.keysOf(view, id, REVOKE_BATCH_KEYS)];
 		mutation.deleteAttached(keys, id);

@@ -46,8 +46,7 @@ export interface JoiningMember {
 }
 
 export type JoinMatch =
-	| { readonly ok: true; readonly member: ReportedMember; readonly clusterId: string }
-	| { readonly ok: false; readonly problem: string };
+	{ readonly ok: true; readonly member: ReportedMember; readonly clusterId: string } | { readonly ok: false; readonly problem: string };
 
 /** Finds the joining member in one peer's report, or describes the mismatch. */
 export function matchMember({ name, initialCluster, isOldList = false }: JoiningMember, { clusterId, members }: ReportedCluster): JoinMatch {

@@ -39,7 +39,7 @@ export function encodeRecord({ main, sub, tombstone, kv }: NewRecord): Uint8Arra
 }
 
 function* decodeRecords(bytes: Uint8Array): Generator<NewRecord> {
-	for (let at = 0; at < bytes.length; ) {
+	for (let at = 0; at < bytes.length;) {
 		const end = at + HEADER_BYTES + readUint32(bytes, at + LENGTH_AT);
 		const kv = decodeKeyValue(bytes.subarray(at + HEADER_BYTES, end));
 		yield { main: readUint48(bytes, at), sub: readUint32(bytes, at + SUB_AT), tombstone: bytes[at + TOMBSTONE_AT] === 1, kv };

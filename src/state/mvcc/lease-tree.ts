@@ -166,7 +166,7 @@ function putSuffixes(view: WriteView, row: Uint8Array, suffixes: readonly Uint8A
 
 function decodeSuffixes(bytes: Uint8Array): Uint8Array[] {
 	const suffixes: Uint8Array[] = [];
-	for (let at = CRC_BYTES; at < bytes.length; ) {
+	for (let at = CRC_BYTES; at < bytes.length;) {
 		const end = at + 4 + readUint32(bytes, at);
 		suffixes.push(copyBytes(bytes.subarray(at + 4, end)));
 		at = end;

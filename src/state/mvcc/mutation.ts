@@ -114,7 +114,7 @@ export class Mutation {
 	*deleteRange(operation: DeleteRangeOperation): Steps<DeleteRangeResult> {
 		const prevKvs = new ByteList();
 		let deleted = 0;
-		for (let remaining: KeyRange | null = toKeyRange(operation.key, operation.rangeEnd); remaining !== null; ) {
+		for (let remaining: KeyRange | null = toKeyRange(operation.key, operation.rangeEnd); remaining !== null;) {
 			const batch = this.#liveKeys(remaining, deleted > 0);
 			for (const { key, record } of batch) {
 				if (operation.prevKv && !this.results.isExceeded) {

@@ -65,7 +65,7 @@ export function rangeAt(
 	}
 	const kvs = new ByteList();
 	const take = (kv: KeyValueBytes): void => kvs.push(budget.count(arena.copy(kv)));
-	for (let isDone = false; !isDone && !budget.isExceeded; ) {
+	for (let isDone = false; !isDone && !budget.isExceeded;) {
 		isDone = reader.step(view, STEP_COST, take);
 		budget.require(reader.heldBytes);
 	}

@@ -17,7 +17,7 @@ export function largestFolders(totals: readonly FolderTotal[], limit: number): r
 	const choose = (index: number): void => {
 		const taken = { ...(shares[index] as (typeof shares)[number]) };
 		const outer = within[index] as number;
-		for (let at = index; at !== outer; ) {
+		for (let at = index; at !== outer;) {
 			at = totals[at]?.parent ?? outer;
 			const share = shares[at] as (typeof shares)[number];
 			share.keys -= taken.keys;

@@ -189,7 +189,7 @@ function* childrenIn(
 	container: number,
 	{ prefix, start }: { readonly prefix: Uint8Array; readonly start: Uint8Array | null },
 ): Generator<Child, void, void> {
-	for (let from = start, isLast = false; !isLast; ) {
+	for (let from = start, isLast = false; !isLast;) {
 		const page = readPage(view, container, from);
 		for (const { key, node } of page.rows) {
 			const name = concatBytes([prefix, chunkOf(key)]);

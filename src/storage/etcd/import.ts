@@ -252,7 +252,7 @@ function* fillStore(
 
 /** Writes one LMDB transaction per batch. Periodic checkpoints (fsyncs) let LMDB reuse freed pages, which keeps the file small. */
 function* inBatches(environment: StoreDirectory, entries: Iterator<Entry>, take: (view: WriteView, entry: Entry) => void): Steps<void> {
-	for (let isMore = true; isMore; ) {
+	for (let isMore = true; isMore;) {
 		isMore = (environment.engine as Engine).write((view) => {
 			let bytes = 0;
 			for (let count = 0; count < BATCH_RECORDS && bytes < BATCH_BYTES; count++) {

@@ -40,7 +40,7 @@ export class EtcdSnapshotFile implements PageSource {
 
 	read(offset: number, length: number): Uint8Array {
 		const bytes = Buffer.allocUnsafe(length);
-		for (let filled = 0; filled < length; ) {
+		for (let filled = 0; filled < length;) {
 			const count = this.#readAt(bytes, filled, offset + filled);
 			if (count === 0) {
 				throw damagedFile(`${this.#path}: unexpected end of file at byte ${offset + filled}; it had ${this.size} bytes when opened`);

@@ -6,7 +6,7 @@
 import zlib from 'node:zlib';
 import { equalBytes } from '../../base/bytes.ts';
 import { FatalError } from '../../base/exit-codes.ts';
-import { type FrameCoder, SUPPORTED_NODE, useZstd, type Zstd } from '../../base/zstd.ts';
+import { type FrameCoder, useZstd, type Zstd } from '../../base/zstd.ts';
 
 interface NativeContext {
 	onerror: () => void;
@@ -58,7 +58,7 @@ export function firstWorking(candidates: readonly Zstd[]): Zstd {
 	const found = candidates.find(isWorking);
 	if (found === undefined) {
 		const problem = `zstd dictionaries do not work in Node ${process.versions.node} (${process.execPath}), so it cannot read a store`;
-		throw new FatalError('bad_config', `${problem}: use ${SUPPORTED_NODE}`);
+		throw new FatalError('bad_config', `${problem}: use an official build of Node`);
 	}
 	return found;
 }

@@ -100,7 +100,7 @@ function build(directory: string, { view, checkpoint }: ReadOnlyStore, progress:
 		const total = checkpoint.trees?.reduce((sum, { entries }) => sum + entries, 0) ?? 0;
 		let done = 0;
 		for (const tree of STORE_TREE_NAMES.keys()) {
-			for (let from: Uint8Array | null = EMPTY_BYTES; from !== null; ) {
+			for (let from: Uint8Array | null = EMPTY_BYTES; from !== null;) {
 				const batch = copyBatch(view, next.engine, tree, from);
 				from = batch.next;
 				done += batch.records;

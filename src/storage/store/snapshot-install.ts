@@ -41,7 +41,7 @@ interface Progress {
 /** Reads exactly `size` bytes, or returns null if the file ends first. */
 function readExactly(file: number, at: number, size: number, into: Buffer = Buffer.allocUnsafe(size)): Buffer | null {
 	const bytes = into.subarray(0, size);
-	for (let filled = 0; filled < size; ) {
+	for (let filled = 0; filled < size;) {
 		const bytesRead = readSync(file, bytes, filled, size - filled, at + filled);
 		if (bytesRead === 0) {
 			return null;

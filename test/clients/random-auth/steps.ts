@@ -22,8 +22,7 @@ export type LoginRequest = { readonly kind: 'authenticate'; readonly name: strin
 /** Requests about a member rather than the keyspace. */
 export type MemberRequest = { readonly kind: 'member_list' | 'status' | 'alarm_list' };
 export type StreamRequest =
-	| { readonly kind: 'watch'; readonly key: string; readonly rangeEnd: string }
-	| { readonly kind: 'lease_keep_alive'; readonly id: number };
+	{ readonly kind: 'watch'; readonly key: string; readonly rangeEnd: string } | { readonly kind: 'lease_keep_alive'; readonly id: number };
 export type AnyRequest = Request | AuthRequest | LoginRequest | MemberRequest | StreamRequest;
 
 /** `at` selects one of the running members. `user` is a user name, ANONYMOUS or BAD_TOKEN_USER. */

@@ -36,7 +36,7 @@ async function listing(member: Member): Promise<Listing> {
 async function historyOf(member: Member, from: number): Promise<string[]> {
 	const { index } = await listing(member);
 	const events: string[] = [];
-	for (let next = from; next <= index; ) {
+	for (let next = from; next <= index;) {
 		const text = await (await fetch(`${member.clientUrl}/v2/keys?wait=true&recursive=true&waitIndex=${next}`)).text();
 		events.push(text);
 		next = (JSON.parse(text) as { node: { modifiedIndex: number } }).node.modifiedIndex + 1;

@@ -30,7 +30,7 @@ async function beginWatch(t: TestContext, url: string, request: object): Promise
 	stream.write(frame(pb.WatchRequest.encode({ create_request: { ...ALL, prev_kv: true, ...request } }).finish()));
 	const read = async (bytes: number): Promise<Buffer> => {
 		const chunks: Buffer[] = [];
-		for (let left = bytes; left > 0; ) {
+		for (let left = bytes; left > 0;) {
 			const chunk = stream.read(Math.min(left, Math.max(1, stream.readableLength)));
 			if (chunk === null) {
 				assert.ok(!stream.closed, 'the stream has ended');

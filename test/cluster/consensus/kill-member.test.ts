@@ -45,7 +45,7 @@ function replay(dataDir: string): { readonly hash: number; readonly revision: nu
 	assert.equal(before.index, 0, 'the log must not be compacted');
 	const engine = new MemoryEngine(STORE_TREE_NAMES);
 	const entries = new StoreEntries({ id: '1', boot: 1 }, SILENT, new StoreMeter(STOPPED_CLOCK));
-	for (let next = 1; next <= last; ) {
+	for (let next = 1; next <= last;) {
 		const columns = log.read(next as Index, (last + 1) as Index, READ_BYTES);
 		engine.write((view) => entries.execute(view, [columns], new BatchResponses(1)));
 		next += columns.terms.length;

@@ -12,7 +12,7 @@ test('dashboard: keys: long keys make the pages shorter, and the cursors fit int
 		await (await fetch(`${member.clientUrl}/v3/kv/put`, { method: 'POST', body: JSON.stringify({ key }) })).text();
 	}
 	const listed: string[] = [];
-	for (let lo: string | null = ''; lo !== null; ) {
+	for (let lo: string | null = ''; lo !== null;) {
 		const text: string = await (await fetch(`${member.clientUrl}/dashboard/keys?${new URLSearchParams({ prefix: btoa('a/'), lo })}`)).text();
 		assert.ok(text.length < 8_000_000, `a page of ${text.length} bytes`);
 		const page = JSON.parse(text) as KeyListing;

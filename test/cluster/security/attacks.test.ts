@@ -80,7 +80,7 @@ async function measureBaseline(): Promise<readonly number[]> {
 /** Returns the peak memory usage over the next `seconds`. */
 async function watchMemory(seconds: number): Promise<number> {
 	let peak = 0;
-	for (const end = performance.now() + 1_000 * seconds; performance.now() < end; ) {
+	for (const end = performance.now() + 1_000 * seconds; performance.now() < end;) {
 		peak = Math.max(peak, anonymousBytes());
 		await delay(SAMPLE_MS);
 	}

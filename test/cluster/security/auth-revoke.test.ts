@@ -134,7 +134,7 @@ async function openWatch(client: AuthClient, token: string, prefix: string): Pro
 
 /** Counts the events up to and including the one for `key`. Throws if the watch ends first. */
 async function countUntil(watch: WatchStreamClient, key: string): Promise<number> {
-	for (let count = 0; ; ) {
+	for (let count = 0; ;) {
 		const { events, canceled, cancel_reason } = await watch.next();
 		if (canceled) {
 			throw new Error(cancel_reason);

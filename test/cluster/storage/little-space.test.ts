@@ -11,7 +11,6 @@ import { randomBytes } from 'node:crypto';
 import { globSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { getOrInsert } from '../../../src/base/get-or-insert.ts';
 import { EtcdCaller } from '../../support/clients/etcd-caller.ts';
 import { eventually } from '../../support/eventually.ts';
 import { fullTest } from '../../support/full-form.ts';
@@ -57,7 +56,7 @@ async function buildTemplate(keys: number): Promise<string> {
 
 async function startStore(t: TestContext, megabytes: number): Promise<Store> {
 	const keys = KEYS_PER_MEGABYTE * megabytes;
-	const template = await getOrInsert(templates, keys, () => buildTemplate(keys));
+	const template = await templates.getOrInsertComputed(keys, () => buildTemplate(keys));
 	const disk = new LoopDisk('2G');
 	t.after(() => disk.close());
 	execFileSync('cp', ['-a', '--sparse=never', template, join(disk.path, 'm1')]);

@@ -120,7 +120,7 @@ function write(client: Client): { readonly done: Promise<number>; written(): num
 	const writer = async (): Promise<void> => {
 		while (next < EVENTS) {
 			const key = `${PREFIX}${next++}`;
-			for (let isWritten = false; !isWritten; ) {
+			for (let isWritten = false; !isWritten;) {
 				try {
 					await client.put(key, 'x', { timeoutMs: 60_000 });
 					isWritten = true;

@@ -20,7 +20,7 @@ export class BulkData {
 	/** Returns the keys that are missing, have another value, or should be gone. */
 	async wrongAt(client: KvClient): Promise<readonly string[]> {
 		const held = new Map<string, string>();
-		for (let from = BULK_PREFIX; from !== END; ) {
+		for (let from = BULK_PREFIX; from !== END;) {
 			const { kvs } = await client.range(from, { rangeEnd: END, limit: PAGE_KEYS });
 			for (const { key, value } of kvs) {
 				held.set(key, value);

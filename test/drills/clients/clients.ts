@@ -1,6 +1,5 @@
 /** The applications of a drill. Each member has its own writer and its own contender for the lock, so that both sides of a partition are used. */
 import assert from 'node:assert/strict';
-import { getOrInsert } from '../../../src/base/get-or-insert.ts';
 import { KvClient } from '../../support/clients/kv-client.ts';
 import { LeaseClient } from '../../support/clients/lease-client.ts';
 import { delay } from '../../support/eventually.ts';
@@ -104,7 +103,7 @@ export class Clients {
 	}
 
 	#connectionTo(url: string) {
-		return getOrInsert(this.#connections, url, () => {
+		return this.#connections.getOrInsertComputed(url, () => {
 			const tls = this.#site.tlsOf('app');
 			return { kv: new KvClient(url, tls), leases: new LeaseClient(url, tls) };
 		});

@@ -33,7 +33,7 @@ export class Watcher {
 		this.endpoint = client.endpoint;
 		stream.create({ key: Buffer.from(LEDGER_KEYS.from), range_end: Buffer.from(LEDGER_KEYS.to), start_revision: this.revision + 1 });
 		try {
-			for (let isOpen = true; isOpen && !isStopped(); ) {
+			for (let isOpen = true; isOpen && !isStopped();) {
 				isOpen = this.#receive(await stream.next());
 			}
 		} finally {

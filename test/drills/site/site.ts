@@ -1,6 +1,5 @@
 /** The machines of a drill, and the roles that they currently have. */
 import { readFileSync } from 'node:fs';
-import { getOrInsert } from '../../../src/base/get-or-insert.ts';
 import type { ClientTls } from '../../support/clients/client-tls.ts';
 import { KvClient } from '../../support/clients/kv-client.ts';
 import type { Shape } from '../plan.ts';
@@ -60,7 +59,7 @@ export class Site {
 	}
 
 	clientOf(url: string): KvClient {
-		return getOrInsert(this.#clients, url, () => new KvClient(url, this.tlsOf('root')));
+		return this.#clients.getOrInsertComputed(url, () => new KvClient(url, this.tlsOf('root')));
 	}
 
 	newServer(): Server {

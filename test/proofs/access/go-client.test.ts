@@ -70,7 +70,7 @@ async function countLostSessions(t: TestContext, system: System): Promise<number
 	const cluster = await SecuredCluster.start(t, system, 3, { ...tokenFlags('jwt', 3_600), 'bcrypt-cost': '10' });
 	const sessions = Array.from({ length: SESSIONS }, () => openSession(t, cluster.endpoints, [USER, PASSWORD]));
 	await Promise.all(sessions.map((session, i) => session.execute('lease', `app/${i}`, SESSION_TTL_SECONDS)));
-	for (const end = performance.now() + SECONDS * 1_000; performance.now() < end; ) {
+	for (const end = performance.now() + SECONDS * 1_000; performance.now() < end;) {
 		await cluster.addUnrelatedRole();
 		await delay(ROLE_EVERY_MS);
 	}

@@ -146,7 +146,7 @@ if (SELECTED.includes(NO_CAUSE)) {
 			await awaitNoFinding(scene, NOTICED_MS);
 			const stream = new OpenStream(scene.leader.member);
 			const blamed = new Set<string>();
-			for (const end = performance.now() + HEALTHY_MS; performance.now() < end; ) {
+			for (const end = performance.now() + HEALTHY_MS; performance.now() < end;) {
 				await delay(SAMPLE_MS);
 				for (const { what } of stream.latest?.alerts ?? []) {
 					blamed.add(what);

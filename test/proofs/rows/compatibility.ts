@@ -22,7 +22,7 @@ export const COMPATIBILITY: ProveGroup = {
 			release: { minutes: 13.2, environment: { QUORATE_FLAGS: ' ' } },
 		},
 		ctl: {
-			shows: 'quorate ctl and etcdctl 3.7.4 give the same output and exit codes, against both quorate and etcd',
+			shows: 'quorate ctl and etcdctl 3.7.5 give the same output and exit codes, against both quorate and etcd',
 			files: ['test/clients/ctl-examples.test.ts'],
 			environment: { ETCDCTL: 'real' },
 			release: { minutes: 0.6 },
@@ -56,7 +56,7 @@ export const COMPATIBILITY: ProveGroup = {
 		},
 		'hash-histories': {
 			shows:
-				'1,000 random histories of puts, deletes, transactions and compactions: HashKV matches etcd 3.7.4 at every revision, before and after compaction',
+				'1,000 random histories of puts, deletes, transactions and compactions: HashKV matches etcd 3.7.5 at every revision, before and after compaction',
 			files: ['test/clients/hash-histories.test.ts'],
 			environment: { HISTORIES: '1000' },
 			programs: [GO],
@@ -78,7 +78,7 @@ export const COMPATIBILITY: ProveGroup = {
 			release: { minutes: 10.4, isOptional: true, environment: { SYSTEMS: 'quorate' } },
 		},
 		'newer-etcd': {
-			shows: 'responses that differ from those of etcd 3.4 equal those of etcd 3.7.4',
+			shows: 'responses that differ from those of etcd 3.4 equal those of etcd 3.7.5',
 			files: ['test/proofs/newer-etcd.test.ts'],
 			environment: {},
 			programs: [GO],
@@ -100,7 +100,7 @@ export const COMPATIBILITY: ProveGroup = {
 			release: { minutes: 1.4 },
 		},
 		'kubernetes-storage': {
-			shows: 'the storage tests of k8s.io/apiserver: every case that passes on etcd 3.7.4 passes on quorate, in both placements',
+			shows: 'the storage tests of k8s.io/apiserver: every case that passes on etcd 3.7.5 passes on quorate, in both placements',
 			files: ['test/proofs/kubernetes-storage/storage.test.ts'],
 			environment: {},
 			programs: [GO],

@@ -109,7 +109,7 @@ export const DURABILITY: ProveGroup = {
 		},
 		'disk-beside-etcd': {
 			shows:
-				"compared with etcd 3.7.4: how soon a member restarted under load serves again, and whether renewed 5 s leases survive a freeze of the leader's disk",
+				"compared with etcd 3.7.5: how soon a member restarted under load serves again, and whether renewed 5 s leases survive a freeze of the leader's disk",
 			files: ['test/proofs/disk-beside-etcd.test.ts'],
 			environment: {},
 			programs: [GO],

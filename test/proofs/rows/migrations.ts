@@ -2,7 +2,7 @@
 import { GO } from '../../runner/setup.ts';
 import { type ProveGroup, withParts } from './row.ts';
 
-const ETCD_VERSIONS = '3.4.34,3.5.37,3.6.18,3.7.4';
+const ETCD_VERSIONS = '3.4.34,3.5.37,3.6.18,3.7.5';
 
 export const MIGRATIONS: ProveGroup = {
 	proves: 'data and clients move from etcd and back',
@@ -14,9 +14,9 @@ export const MIGRATIONS: ProveGroup = {
 				'take-over': ['test/cluster/from-etcd/take-over.test.ts'],
 				'etcd-restores': ['test/proofs/etcd-restores.test.ts', 'test/cluster/from-etcd/beside-etcd.test.ts'],
 			}),
-			environment: { ETCD_VERSIONS: 'Debian,3.4.34,3.5.37,3.6.18,3.7.4', PUTS: '5000' },
+			environment: { ETCD_VERSIONS: 'Debian,3.4.34,3.5.37,3.6.18,3.7.5', PUTS: '5000' },
 			programs: [GO],
-			release: { minutes: 0.9, environment: { ETCD_VERSIONS: 'Debian,3.7.4', PUTS: '1000' } },
+			release: { minutes: 0.9, environment: { ETCD_VERSIONS: 'Debian,3.7.5', PUTS: '1000' } },
 		},
 		trial: {
 			shows:
@@ -27,7 +27,7 @@ export const MIGRATIONS: ProveGroup = {
 				'trial-blockers': ['test/proofs/trial-blockers.test.ts'],
 			}),
 			// Debian's etcd 3.4.23 sends progress notifications ahead of events, which the mix's watchers reject.
-			environment: { ETCD_VERSIONS: '3.4.34,3.7.4', MEGABYTES: '1000', QUORATE_DIST: '1' },
+			environment: { ETCD_VERSIONS: '3.4.34,3.7.5', MEGABYTES: '1000', QUORATE_DIST: '1' },
 			inBothPlacements: true,
 			programs: [GO],
 			release: { minutes: 8, isOptional: true, placement: 'own' },
@@ -50,7 +50,7 @@ export const MIGRATIONS: ProveGroup = {
 		'migration-cutover': {
 			shows: 'a cutover needs consent if etcd cannot be checked or loses its authorization; no lease ends early when etcd is then stopped or cut off',
 			files: ['test/cluster/from-etcd/migration-cutover.test.ts'],
-			environment: { ETCD_VERSIONS: '3.4.34,3.5.21,3.5.37,3.7.4' },
+			environment: { ETCD_VERSIONS: '3.4.34,3.5.21,3.5.37,3.7.5' },
 			inBothPlacements: true,
 			programs: [GO],
 			release: { minutes: 6.9, isOptional: true, placement: 'own', environment: { ETCD_VERSIONS: '3.5.21' } },
@@ -67,7 +67,7 @@ export const MIGRATIONS: ProveGroup = {
 			environment: { ETCD_VERSIONS },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 13, isOptional: true, placement: 'own', environment: { ETCD_VERSIONS: '3.7.4' } },
+			release: { minutes: 13, isOptional: true, placement: 'own', environment: { ETCD_VERSIONS: '3.7.5' } },
 		},
 		'migration-sources': {
 			shows:
@@ -76,7 +76,7 @@ export const MIGRATIONS: ProveGroup = {
 			environment: {},
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 10.6, isOptional: true, placement: 'own', environment: { SOURCES: '3.7.4, upgraded' } },
+			release: { minutes: 10.6, isOptional: true, placement: 'own', environment: { SOURCES: '3.7.5, upgraded' } },
 		},
 		'migration-kubernetes': {
 			shows:
@@ -96,7 +96,7 @@ export const MIGRATIONS: ProveGroup = {
 				minutes: 3.8,
 				isOptional: true,
 				placement: 'own',
-				environment: { ETCD_VERSIONS: '3.7.4', MEGABYTES: '10', ROUNDS: '2', SECONDS_PER_RUN: '10' },
+				environment: { ETCD_VERSIONS: '3.7.5', MEGABYTES: '10', ROUNDS: '2', SECONDS_PER_RUN: '10' },
 			},
 		},
 	},

@@ -1,6 +1,6 @@
 /** The long tests of the group `security`. */
 import { GO } from '../../runner/setup.ts';
-import { type ProveGroup, withParts } from './row.ts';
+import type { ProveGroup } from './row.ts';
 
 export const SECURITY: ProveGroup = {
 	proves: 'callers get only what they are entitled to, and cannot take a member down',
@@ -77,11 +77,9 @@ export const SECURITY: ProveGroup = {
 			environment: { FUZZ_SECONDS: '600' },
 			release: { minutes: 0.8, environment: { FUZZ_SECONDS: '30' } },
 		},
-		'node-22': onNode('22.19.0'),
-		'node-26': onNode('26.10.0'),
-		'newer-node': {
-			shows: 'on a major version of Node that the tests do not run on, a member warns and continues',
-			files: ['test/proofs/newer-node.test.ts'],
+		'other-node': {
+			shows: 'a member and ctl that are started with an older Node switch to the pinned one, and stay on any Node 26',
+			files: ['test/proofs/other-node.test.ts'],
 			environment: { QUORATE_DIST: '1' },
 			release: { minutes: 0.5 },
 		},
@@ -101,19 +99,3 @@ export const SECURITY: ProveGroup = {
 		},
 	},
 };
-
-function onNode(version: string) {
-	const major = Number.parseInt(version, 10);
-	return {
-		shows: `the certificate and auth tests pass with members, proxies and commands on Node ${major}`,
-		...withParts({
-			[`node-${major}-encryption`]: ['test/cluster/encryption/*.test.ts', 'test/clients/tls-clients.test.ts'],
-			[`node-${major}-shapes`]: ['test/proofs/certificates.test.ts'],
-			[`node-${major}-auth`]: ['test/cluster/security/auth-{expired,jwt,matrix,passwords,revoke,routes}.test.ts', 'test/clients/v[23]-auth.test.ts'],
-		}),
-		environment: { TEST_NODE: version, QUORATE_DIST: '1' },
-		inBothPlacements: true,
-		programs: [GO],
-		release: { minutes: 10, placement: 'own' },
-	};
-}

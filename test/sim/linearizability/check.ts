@@ -66,7 +66,7 @@ class Search<State, Action> {
 	run(): Result {
 		let state = this.#model.initial;
 		let steps = 0;
-		for (let mark = this.#head.next; mark !== null; ) {
+		for (let mark = this.#head.next; mark !== null;) {
 			steps++;
 			if (steps > this.#stepsMax) {
 				return { kind: 'undecided', steps };

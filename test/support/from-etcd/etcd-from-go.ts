@@ -5,7 +5,7 @@ import { cacheFolder } from '../cache-folder.ts';
 import { makeTempDirectory } from '../cleanup.ts';
 import { run } from '../processes/run.ts';
 
-export const ETCD_VERSION = '3.7.4';
+export const ETCD_VERSION = '3.7.5';
 
 /** Debian's 3.4.23, which is on the PATH. */
 export const DEBIAN = 'Debian';
@@ -75,7 +75,7 @@ async function build(name: string, { module, version, moduleVersion = version, p
 		return program;
 	}
 	const work = makeTempDirectory('etcd-build');
-	writeFileSync(join(work, 'go.mod'), `module reference\n\ngo 1.26\n\nrequire ${module} v${moduleVersion}\n`);
+	writeFileSync(join(work, 'go.mod'), `module reference\n\ngo 1.27\n\nrequire ${module} v${moduleVersion}\n`);
 	const built = join(work, name);
 	const options = { cwd: work, env: { GOFLAGS: '-mod=mod' }, withinMs: BUILD_MS };
 	const result = await run('go', ['build', '-o', built, packagePath], options).catch((error: unknown) => {

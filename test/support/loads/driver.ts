@@ -137,7 +137,7 @@ export function buildDriver(source: string = SOURCE): string {
 		try {
 			execFileSync('go', ['build', '-o', `${program}.${process.pid}`, '.'], { cwd: source, stdio: ['ignore', 'inherit', 'inherit'] });
 		} catch (cause) {
-			throw new Error('the load generator could not be built; it needs Go 1.26 or newer: https://go.dev/dl', { cause });
+			throw new Error('the load generator could not be built; it needs Go 1.27 or newer: https://go.dev/dl', { cause });
 		}
 		renameSync(`${program}.${process.pid}`, program);
 	}

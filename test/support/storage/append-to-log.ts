@@ -4,7 +4,7 @@ import type { Index } from '../../../src/base/brand.ts';
 import { batch, openLmdbLog } from './log-fixtures.ts';
 
 const log = openLmdbLog(process.argv[2] ?? '');
-for (let last = log.contents().last; ; ) {
+for (let last = log.contents().last; ;) {
 	log.append([batch({ first: last + 1, terms: [1, 1, 1], commit: last })]);
 	last = log.contents().last;
 	if (last % 30 === 0) {

@@ -144,7 +144,7 @@ export class WalDisk implements SegmentFiles {
 function tear(bytes: Uint8Array, write: Write, random: Random): void {
 	const fate = random.below(4);
 	const end = write.at + write.bytes.length;
-	for (let from = write.at; from < end; ) {
+	for (let from = write.at; from < end;) {
 		const to = Math.min(end, (Math.floor(from / SECTOR) + 1) * SECTOR);
 		if (fate === 0 || (fate > 1 && random.below(2) === 0)) {
 			bytes.set(write.bytes.subarray(from - write.at, to - write.at), from);

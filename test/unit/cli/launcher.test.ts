@@ -8,8 +8,8 @@ import type { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { reexec } from '../../../src/cli/reexec.ts';
-import { findPinnedNode, isNodeSupported, TESTED_MAJORS, tryNode } from '../../../src/runtime/process/pinned-node.ts';
-import { PROVE_ROWS } from '../../runner/prove-rows.ts';
+import { NODE_MAJOR } from '../../../src/runtime/process/node-major.ts';
+import { findPinnedNode, isNodeSupported, tryNode } from '../../../src/runtime/process/pinned-node.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 
 interface Launched {
@@ -67,18 +67,20 @@ test('cli: launcher: the child exits when the launcher is killed with SIGKILL', 
 	assert.match(errors(), /^quorate: the launcher is gone$/m);
 });
 
-test("cli: pinned Node: the system's Node is used only if it has zstd dictionaries", () => {
-	const versions = ['18.20.0', '20.20.2', '22.18.9', '22.19.0', '23.0.0', '23.11.1', '24.5.0', '24.6.0', '24.21.0', '25.0.0'];
-	assert.deepEqual(versions.filter(isNodeSupported), ['22.19.0', '24.6.0', '24.21.0', '25.0.0']);
+test("cli: pinned Node: the system's Node is used only from version 26 on", () => {
+	assert.deepEqual(['20.20.2', '24.24.0', '25.9.0', '26.0.0', '27.1.0'].filter(isNodeSupported), ['26.0.0', '27.1.0']);
 });
 
-test("cli: pinned Node: the major versions without a warning are the pinned one and those of the long tests' rows", () => {
-	const { optionalDependencies } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'));
-	const tested = [
-		...Object.values<string>(optionalDependencies),
-		...Object.values(PROVE_ROWS).flatMap(({ environment }) => environment['TEST_NODE'] ?? []),
-	];
-	assert.deepEqual(new Set(TESTED_MAJORS), new Set(tested.map((version) => Number.parseInt(version, 10))));
+test('cli: pinned Node: package.json pins and requires the major version that the launcher requires', () => {
+	const { optionalDependencies, engines } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'));
+	const versions = [...Object.values<string>(optionalDependencies), engines.node.replace('>=', '')];
+	assert.deepEqual(new Set(versions.map((version) => Number.parseInt(version, 10))), new Set([NODE_MAJOR]));
+});
+
+test('cli: pinned Node: an outdated binary is rejected, because the launcher would restart on it for ever', () => {
+	const path = join(makeTempDirectory('pinned'), 'node');
+	writeFileSync(path, '#!/bin/sh\necho v24.0.0\n', { mode: 0o755 });
+	assert.deepEqual(tryNode(path), { ok: false, problem: `${path} is Node 24.0.0: run npm install` });
 });
 
 test('cli: pinned Node: the package that package.json names is found', () => {

@@ -9,7 +9,6 @@
 import type { Index, Term } from '../../../base/brand.ts';
 import type { ReadView } from '../../../base/engine.ts';
 import { CODES } from '../../../base/error-codes.ts';
-import { getOrInsert } from '../../../base/get-or-insert.ts';
 import {
 	LEASE_CHECKPOINTS_MAX,
 	LEASE_EXPIRIES_MAX,
@@ -319,7 +318,7 @@ export class Lessor {
 
 /** Returns true if this is the first request that waits for the lease. */
 function waitIn(waiting: Map<bigint, LessorRequest[]>, request: LessorRequest): boolean {
-	const requests = getOrInsert(waiting, request.id, (): LessorRequest[] => []);
+	const requests = waiting.getOrInsertComputed(request.id, (): LessorRequest[] => []);
 	requests.push(request);
 	return requests.length === 1;
 }

@@ -1,7 +1,6 @@
 /** Runs one step of `bench` as an open loop: requests are sent on a fixed schedule, whether or not the earlier ones have their responses. */
 import { setImmediate as nextIteration, setTimeout as pause } from 'node:timers/promises';
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
-import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { quantile } from '../../../base/quantile.ts';
 import { GRPC, RpcError } from '../../../clients/library/rpc-error.ts';
 import type { MemberRequests } from './requests.ts';
@@ -95,9 +94,9 @@ export class Load {
 	#send({ member, name }: Target, due: number): void {
 		const now = performance.now();
 		this.#delays.push(Math.max(0, now - due));
-		const inFlight = getOrInsert(this.#inFlight, member, () => new Set<Promise<void>>());
+		const inFlight = this.#inFlight.getOrInsertComputed(member, () => new Set<Promise<void>>());
 		const track = (request: RequestName, outcome: Promise<void>): void => {
-			const series = getOrInsert(this.#series, `${member.link.id} ${request}`, () => new Series(this.#pace.limitMilliseconds));
+			const series = this.#series.getOrInsertComputed(`${member.link.id} ${request}`, () => new Series(this.#pace.limitMilliseconds));
 			const recorded = this.#record(series, outcome, { due, from: Math.min(now, due) }).then(() => void inFlight.delete(recorded));
 			inFlight.add(recorded);
 		};

@@ -1,7 +1,6 @@
 /** The steps of one run of `bench`, from the creation of its lease to the revocation. */
 import { MILLISECONDS_PER_SECOND, showGoDuration } from '../../../base/duration.ts';
 import { CODES } from '../../../base/error-codes.ts';
-import { anySignal } from '../../../clients/library/any-signal.ts';
 import { RpcError } from '../../../clients/library/rpc-error.ts';
 import { listOf } from '../../../status/member-title.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
@@ -44,7 +43,7 @@ export class Run {
 		this.#members = members;
 		this.#options = options;
 		this.#ports = ports;
-		this.#stop = anySignal([ports.interrupt, this.#failure.signal]);
+		this.#stop = AbortSignal.any([ports.interrupt, this.#failure.signal]);
 	}
 
 	/** Why the run ended early, other than by a signal, or null. */

@@ -78,7 +78,7 @@ export async function* readPages(
 	request: etcdserverpb.RangeRequest.$Properties,
 ): AsyncGenerator<readonly KeyValue[], void, undefined> {
 	let limit = PAGE_KEYS_FIRST;
-	for (let key = request.key ?? null; key !== null; ) {
+	for (let key = request.key ?? null; key !== null;) {
 		const { message, bytes } = await session.call(KV.range, { ...request, key, limit: longFromNumber(limit) });
 		const { kvs, more }: etcdserverpb.RangeResponse = message;
 		limit = Math.max(1, Math.min(PAGE_KEYS_MAX, Math.floor((PAGE_BYTES * kvs.length) / Math.max(bytes.length, 1))));

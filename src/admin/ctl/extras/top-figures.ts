@@ -17,7 +17,6 @@ import {
 	slowestOf,
 } from '../../../status/client-load.ts';
 import { entriesBehind } from '../../../status/follower-stats.ts';
-import { groupBy } from '../../../status/group-by.ts';
 import { isUnstarted, titleIn, titleOf } from '../../../status/member-title.ts';
 import { type MethodRate, methodRatesOf, type Quantiles, secondsOf, shortName, totalRateOf } from '../../../status/method-rates.ts';
 import { leaderOf, type StreamState } from '../../../status/stream-state.ts';
@@ -159,7 +158,7 @@ function memberOf(member: MemberRow, leader: MemberRow | null, scrapes: StreamSt
 
 /** `rates` are those of all members. */
 function methodsOf(rates: readonly MethodRate[]): readonly TopMethod[] {
-	return [...groupBy(rates, ({ method }) => method)]
+	return [...Map.groupBy(rates, ({ method }) => method)]
 		.map(([method, parts]) => ({
 			method: shortName(method),
 			perSecond: totalRateOf(parts),

@@ -48,7 +48,7 @@ export function groupChanges(
 ): { readonly groups: readonly Group[]; readonly rest: readonly Change[] } {
 	const groups: Group[] = [];
 	const builder = new GroupBuilder(limits);
-	for (let at = 0; at < changes.length; ) {
+	for (let at = 0; at < changes.length;) {
 		const run = runFrom(changes, at);
 		at += run.length;
 		const isComplete = at < changes.length || !isOpen;

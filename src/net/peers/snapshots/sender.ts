@@ -245,7 +245,7 @@ export class OutgoingTransfer {
 
 	async *#readRest(file: OpenFile, offset: number): AsyncGenerator<Uint8Array> {
 		const buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, file.size - offset));
-		for (let at = offset; at < file.size; ) {
+		for (let at = offset; at < file.size;) {
 			const chunk = await this.#readChunk(file, at, buffer);
 			at += chunk.length;
 			yield chunk;

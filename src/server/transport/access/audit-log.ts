@@ -100,7 +100,7 @@ export class AuditLog implements Audit {
 
 	/** Retries until all bytes are written. Returns false if a write fails while the log is closing. */
 	async #writeAll(bytes: Uint8Array): Promise<boolean> {
-		for (let done = 0; done < bytes.length; ) {
+		for (let done = 0; done < bytes.length;) {
 			try {
 				done += await this.#target.write(bytes.subarray(done));
 				this.#isWritable = true;

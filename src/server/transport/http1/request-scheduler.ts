@@ -4,7 +4,6 @@
  */
 import type { RequestListener, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { HTTP1_PIPELINED_MAX } from '../../../base/limits.ts';
 import { fairQueue } from '../../../runtime/scheduling/fair-queue.ts';
 import { ResponseScheduler } from '../../fairness/response-scheduler.ts';
@@ -24,7 +23,7 @@ export class Http1Scheduler {
 		if (socket.destroyed) {
 			return;
 		}
-		const queue = getOrInsert(this.#queues, socket, () => []);
+		const queue = this.#queues.getOrInsertComputed(socket, () => []);
 		if (queue.length >= HTTP1_PIPELINED_MAX) {
 			socket.destroy();
 		} else if (queue.push(response) === 1) {

@@ -1,6 +1,5 @@
 /** Computes, from file names alone, which recovery points a backup target covers and which files are needed to restore each. */
 import { FatalError } from '../../../base/exit-codes.ts';
-import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { type BaseName, type ChunkName, lastIndexesOf, type Milliseconds, nameOf, parseName } from '../archive-names.ts';
 import { isInFuture } from '../clock.ts';
 import { historyOf, isAbandoned, lineageOf, type Restore, type Stored } from '../restores/lineage.ts';
@@ -39,7 +38,7 @@ export interface RestorePath {
 export function chainsOf(names: readonly string[], covered: Coverage | null = null, restores: readonly Restore[] = []): readonly Chain[] {
 	const files = new Map<string, (BaseName | ChunkName)[]>();
 	for (const file of names.flatMap((text) => parseName(text) ?? [])) {
-		getOrInsert(files, file.chain, () => []).push(file);
+		files.getOrInsertComputed(file.chain, () => []).push(file);
 	}
 	return [...files]
 		.map(([name, own]) => ({

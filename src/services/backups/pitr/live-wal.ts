@@ -9,7 +9,6 @@ import path from 'node:path';
 import { crc32 } from 'node:zlib';
 import { must } from '../../../base/assert.ts';
 import type { Index } from '../../../base/brand.ts';
-import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { LOG_MAP_BYTES } from '../../../base/limits.ts';
 import { readUint32 } from '../../../base/uint48.ts';
 import { heldPath } from '../../../storage/fs/held-directories.ts';
@@ -64,7 +63,7 @@ export class LiveWal {
 		for (const name of fs.readdirSync(this.#directory)) {
 			const [, , bytes] = SEGMENT.exec(name) ?? [];
 			if (bytes !== undefined) {
-				const segment = getOrInsert(this.#segments, name, () => this.#open(name, Number(bytes)));
+				const segment = this.#segments.getOrInsertComputed(name, () => this.#open(name, Number(bytes)));
 				const header = this.#beginningOf(segment);
 				if (header !== null) {
 					started.push({ segment, header });

@@ -6,7 +6,6 @@
  * watched path has an `exists` flag. The flag is read from the store when the path's first watcher is added, and later events update it.
  */
 import { assert } from '../../../base/assert.ts';
-import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { keyText } from '../../../base/key-text.ts';
 import type { V2Event } from '../event.ts';
 import { isHidden, type Name, splitPath } from '../path.ts';
@@ -46,7 +45,7 @@ export class WatchTree<W extends TreeWatcher> {
 		for (const name of splitPath(path)) {
 			const text = keyText(name);
 			const parent = node;
-			node = getOrInsert(parent.children, text, () => nodeUnder(parent, text));
+			node = parent.children.getOrInsertComputed(text, () => nodeUnder(parent, text));
 		}
 		if (node.watchers.size === 0) {
 			node.exists = exists();

@@ -83,7 +83,7 @@ function endsWithPreallocation(bytes: Uint8Array): boolean {
 
 /** Detects a torn write. Disks write whole sectors, so an all-zero sector inside a record is assumed never to have been written. */
 function hasEmptySector(bytes: Uint8Array, begin: number, end: number): boolean {
-	for (let at = begin; at < end; ) {
+	for (let at = begin; at < end;) {
 		const next = Math.min(end, at - (at % SECTOR_BYTES) + SECTOR_BYTES);
 		if (bytes.subarray(at, next).every((byte) => byte === 0)) {
 			return true;

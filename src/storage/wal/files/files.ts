@@ -161,7 +161,7 @@ export class WalFiles implements SegmentFiles {
 	}
 
 	#fillNow(preparation: Preparation, end: number): void {
-		for (let at = preparation.filled; at < end; ) {
+		for (let at = preparation.filled; at < end;) {
 			at += this.#system.writeSync(preparation.descriptor, this.#zeros, 0, Math.min(end - at, ZEROS_BYTES), at);
 		}
 		this.#system.fdatasyncSync(preparation.descriptor);
@@ -215,7 +215,7 @@ export class WalFiles implements SegmentFiles {
 
 	#writeBlocks(id: number, at: number, blocks: Uint8Array): void {
 		const descriptor = this.#descriptorOf(id);
-		for (let done = 0; done < blocks.length; ) {
+		for (let done = 0; done < blocks.length;) {
 			done += this.#system.writeSync(descriptor, blocks, done, blocks.length - done, at + done);
 		}
 	}
@@ -255,7 +255,7 @@ export class WalFiles implements SegmentFiles {
 	read(id: number, at: number, into: Uint8Array): void {
 		this.#guard(`reading segment ${id}`, () => {
 			this.#checkRange(id, at, into.length);
-			for (let done = 0; done < into.length; ) {
+			for (let done = 0; done < into.length;) {
 				const bytes = this.#system.readSync(this.#descriptorOf(id), into, done, into.length - done, at + done);
 				if (bytes === 0) {
 					throw damaged(`WAL segment ${id}, offset ${at + done}`, 'the file is shorter than the size in its name');

@@ -30,7 +30,7 @@ export class BlockWriter {
 
 	/** Writes `bytes` at offset `at`, and zeros up to the end of the last block or of the segment, whichever comes first. */
 	write(segment: Segment, at: number, bytes: Uint8Array): void {
-		for (let done = 0; done < bytes.length; ) {
+		for (let done = 0; done < bytes.length;) {
 			const partBytesMax = BUFFER_BYTES - ((at + done) % this.#blockBytes);
 			const part = bytes.subarray(done, done + partBytesMax);
 			this.#writePart(segment, at + done, part);

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { WatchActor, type WatchOptions, type WatchPorts } from '../../../../src/actors/watch/watch-actor.ts';
 import type { Term } from '../../../../src/base/brand.ts';
 import type { Engine, EngineReader } from '../../../../src/base/engine.ts';
-import { getOrInsert } from '../../../../src/base/get-or-insert.ts';
 import { WATCH_SLICE_RECORDS, WATCH_UNACKED_BYTES_MAX } from '../../../../src/base/limits.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
@@ -299,7 +298,7 @@ export class WatchHarness {
 			message.responses.map(decodeResponse).forEach((response, row) => {
 				for (const stream of message.streams[row] ?? []) {
 					const key = `${workerId}/${stream}`;
-					(this.#backlogs.get(key)?.queue ?? getOrInsert(this.#received, key, () => [])).push(response);
+					(this.#backlogs.get(key)?.queue ?? this.#received.getOrInsertComputed(key, () => [])).push(response);
 				}
 			});
 			return;
@@ -307,7 +306,7 @@ export class WatchHarness {
 		const { stream } = message;
 		const key = `${workerId}/${stream}`;
 		if (message.kind === 'watch_streamed') {
-			getOrInsert(this.#backlogs, key, () => ({ workerId, stream, queue: [], pieces: [], isReading: false })).queue.push(...message.sizes);
+			this.#backlogs.getOrInsertComputed(key, () => ({ workerId, stream, queue: [], pieces: [], isReading: false })).queue.push(...message.sizes);
 		} else if (message.code === 0) {
 			this.#recordPage(key, message);
 		} else {
@@ -327,7 +326,7 @@ export class WatchHarness {
 			queue[0] = { ...decodeResponse(Buffer.concat(pieces.splice(0))), bytes: 0 };
 		}
 		while (typeof queue[0] === 'object') {
-			getOrInsert(this.#received, key, () => []).push(queue.shift() as DecodedResponse);
+			this.#received.getOrInsertComputed(key, () => []).push(queue.shift() as DecodedResponse);
 		}
 		if (queue.length === 0) {
 			this.#backlogs.delete(key);

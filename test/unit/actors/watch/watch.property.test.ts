@@ -269,7 +269,7 @@ class World {
 	#finish(): void {
 		this.harness.stalled.clear();
 		this.harness.changed();
-		for (let idle = 0; idle < 2; ) {
+		for (let idle = 0; idle < 2;) {
 			this.harness.settle();
 			this.harness.endBatchIntervals(BATCHING_LIMITS.intervalsMax);
 			this.#listen();

@@ -45,7 +45,7 @@ class Leader {
 
 	/** Advances time, with the voters replying after the given RTT. */
 	run(ticks: number, { voters = VOTERS, rtt = 0 }: { readonly voters?: readonly Slot[]; readonly rtt?: number } = {}): void {
-		for (const end = this.now + ticks; this.now < end; ) {
+		for (const end = this.now + ticks; this.now < end;) {
 			this.now += 10;
 			for (const voter of voters) {
 				this.receive(voter, rtt);

@@ -127,7 +127,7 @@ test("read scheduler: a call gets its response while another client's flood is s
 	let handled = 0;
 	const count = (): void => {
 		handled += 1;
-		for (const end = performance.now() + WORK_MILLISECONDS; performance.now() < end; );
+		for (const end = performance.now() + WORK_MILLISECONDS; performance.now() < end;);
 	};
 	const flooded: RpcMethod = { shape: 'stream', open: () => ({ message: count, halfClosed: () => {}, drained: () => {}, canceled: () => {} }) };
 	const when: RpcMethod = { shape: 'unary', handle: (_bytes, call) => call.succeed(Buffer.from(String(handled))) };
@@ -150,7 +150,7 @@ test("read scheduler: a call gets its response while another client's frame of m
 	const handled: number[] = [];
 	const take = (bytes: Uint8Array): void => {
 		handled.push(Buffer.from(bytes).readUInt16BE());
-		for (const end = performance.now() + 0.1; performance.now() < end; );
+		for (const end = performance.now() + 0.1; performance.now() < end;);
 	};
 	let ends = 0;
 	const halfClosed = (): void => {

@@ -17,7 +17,7 @@ function open(mainBytes = 100, name = 'output') {
 	};
 	const pools = [0, 1].map((worker) => new SharedPool({ name, bytesMax: (mainBytes * 8) / 7, worker, workers: 2, counters }, ports));
 	const pass = (milliseconds: number, step = 10): void => {
-		for (const end = now + milliseconds; now < end; ) {
+		for (const end = now + milliseconds; now < end;) {
 			now += step;
 			const due = timers.filter(({ at }) => at <= now);
 			timers = timers.filter(({ at }) => at > now);

@@ -38,7 +38,7 @@ function open() {
 	apiWorker.applied = INDEX;
 	/** Advances the clock by `count` seconds. Each timer fires after one second. */
 	const pass = (count: number): void => {
-		for (const until = seconds + count; seconds < until; ) {
+		for (const until = seconds + count; seconds < until;) {
 			seconds += 1;
 			for (const timer of timers.splice(0)) {
 				timer();

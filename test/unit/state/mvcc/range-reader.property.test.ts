@@ -106,7 +106,7 @@ test('mvcc: range reader: pages stay near their cost limit, also for sorted resu
 	assert.ok(reading instanceof RangeReader);
 	const pages: number[] = [];
 	let last = Number.MAX_SAFE_INTEGER;
-	for (let isOver = false; !isOver; ) {
+	for (let isOver = false; !isOver;) {
 		let taken = 0;
 		isOver = subject.engine.read((view) =>
 			reading.step(view, 1_000, (kv) => {

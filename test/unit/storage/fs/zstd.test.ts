@@ -27,7 +27,7 @@ test('zstd: an implementation that ignores the dictionary fails the check', () =
 });
 
 test('zstd: without a working implementation, the error names the version of Node instead of the store', () => {
-	assert.throws(() => firstWorking([IGNORES_DICTIONARIES]), { reason: 'bad_config', message: /do not work in Node \d.*: use Node 22 from 22\.19/ });
+	assert.throws(() => firstWorking([IGNORES_DICTIONARIES]), { reason: 'bad_config', message: /do not work in Node \d.*: use an official build/ });
 });
 
 test('zstd: a frame from an implementation that ignored the dictionary can be read with the dictionary', () => {

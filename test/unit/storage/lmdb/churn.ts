@@ -33,7 +33,7 @@ function change(): void {
 	}
 }
 
-for (let done = 0; done < changes; ) {
+for (let done = 0; done < changes;) {
 	root.transactionSync(() => {
 		for (const end = done + 1 + random.below(commitChangesMax); done < end; done++) {
 			change();

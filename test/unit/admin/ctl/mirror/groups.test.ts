@@ -68,7 +68,7 @@ test('mirror: groups: random histories, randomly fragmented and interrupted, are
 			// A new watch starts at the position, and is lost after a few fragments.
 			const replayed = history.filter(({ revision }) => revision >= reached.revision);
 			let rest: readonly Change[] = [];
-			for (let at = 0; at < replayed.length && random.below(6) > 0; ) {
+			for (let at = 0; at < replayed.length && random.below(6) > 0;) {
 				const end = Math.min(replayed.length, at + 1 + random.below(12));
 				const isOpen = replayed[end]?.revision === replayed[end - 1]?.revision;
 				const wanted = [...rest, ...replayed.slice(at, end)].filter((change) => !isReached(change, reached));

@@ -33,7 +33,7 @@ for (const blockBytes of [4_096, 16_384, 65_536]) {
 		const segmentBytes = 2 ** 21;
 		const { contentsOf, reads, writes, write } = openSegments(blockBytes, segmentBytes);
 		const expected = Buffer.alloc(segmentBytes, OLD);
-		for (let at = 0; at < segmentBytes / 2; ) {
+		for (let at = 0; at < segmentBytes / 2;) {
 			const length = 1 + random.below(random.below(20) === 0 ? 600_000 : 6_000);
 			const record = Uint8Array.from({ length }, () => random.below(256));
 			write(0, at, record);

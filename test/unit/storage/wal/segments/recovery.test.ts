@@ -38,7 +38,7 @@ function recordsOf(medium: WalMedium): { id: number; at: number; sequence: numbe
 	return medium.disk.list().flatMap(({ id, bytes }) => {
 		const found = [];
 		const content = medium.disk.segment(id).bytes;
-		for (let at = 0; at < bytes; ) {
+		for (let at = 0; at < bytes;) {
 			const header = readHeader(content, at, SMALL_WAL.salt, crc32);
 			if (header !== null) {
 				found.push({ id, at, sequence: header.sequence, length: header.length });
