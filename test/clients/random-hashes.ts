@@ -29,7 +29,7 @@ export type HashHistory = readonly string[];
  */
 export async function playHistory(server: Member, seed: number): Promise<HashHistory> {
 	const lines: string[] = [];
-	for (const each of fc.sample(step, { seed, numRuns: STEPS })) {
+	for (const each of await fc.sample(step, { seed, numRuns: STEPS })) {
 		if (each.kind !== 'compact') {
 			// A rejected request (an unknown lease, a duplicate key) changes nothing on either system.
 			await post(server, `kv/${RPC[each.kind]}`, each.kind === 'txn' ? withoutIgnored(toJson(toWire(each))) : toJson(toWire(each)));

@@ -59,9 +59,13 @@ test('bench: it opens the chosen connections and watchers, sends only the chosen
 test('bench: a run whose generator is suspended has no verdict, and exits with 3', async () => {
 	const bench = startBench(cluster().members[0].clientUrl, ['--duration=2s', '--rate=5']);
 	await bench.measuring();
-	bench.signal('SIGSTOP');
-	await delay(1_000);
-	bench.signal('SIGCONT');
+	// The first stop can arrive before the schedule has begun.
+	for (let stop = 0; stop < 3; stop++) {
+		bench.signal('SIGSTOP');
+		await delay(300);
+		bench.signal('SIGCONT');
+		await delay(200);
+	}
 	const { code, stdout, result } = await bench.ended;
 	assert.match(stdout, /^No verdict: the load generator fell behind in this run\.$/m);
 	assert.deepEqual([code, result?.isReliable], [3, false]);

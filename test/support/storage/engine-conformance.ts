@@ -224,8 +224,8 @@ function modelTest(name: string, openEngine: OpenEngine, rollsBack: boolean): vo
 	const key = fc.uint8Array({ minLength: 1, maxLength: 3 });
 	const operation = fc.record({ key, value: fc.option(fc.uint8Array({ maxLength: 8 })) });
 	const transaction = fc.record({ operations: fc.array(operation, { maxLength: 40 }), rollback: fc.boolean() });
-	it(`${name}: model: agrees with a sorted map`, () => {
-		fc.assert(
+	it(`${name}: model: agrees with a sorted map`, async () => {
+		await fc.assert(
 			fc.property(fc.array(transaction, { maxLength: 8 }), key, key, (transactions, lo, hi) => {
 				const engine = openEngine();
 				let model = new Map<string, Uint8Array>();

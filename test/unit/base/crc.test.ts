@@ -5,8 +5,8 @@ import { crc32, crc32OfView, useNativeCrc32 } from '../../../src/base/crc32.ts';
 import { crc32c } from '../../../src/base/crc32c.ts';
 import fc from '../../support/fast-check.ts';
 
-test('base: crc32: matches zlib, continued from any seed', () => {
-	fc.assert(
+test('base: crc32: matches zlib, continued from any seed', async () => {
+	await fc.assert(
 		fc.property(fc.uint8Array({ maxLength: 50 }), fc.uint8Array({ maxLength: 50 }), (a, b) => {
 			assert.equal(crc32(b, crc32(a)), zlibCrc32(Buffer.concat([a, b])));
 		}),
@@ -48,8 +48,8 @@ test('base: crc32: a native implementation handles long inputs, for any range an
 	assert.equal(calls, 3);
 });
 
-test('base: crc32: the DataView variant matches zlib as a signed number, for any range', () => {
-	fc.assert(
+test('base: crc32: the DataView variant matches zlib as a signed number, for any range', async () => {
+	await fc.assert(
 		fc.property(fc.uint8Array({ maxLength: 60, size: 'max' }), fc.nat(9), fc.nat(9), fc.nat(2 ** 32 - 1), (part, lo, trailing, seed) => {
 			const bytes = Uint8Array.of(...new Uint8Array(lo).fill(1), ...part, ...new Uint8Array(trailing).fill(2));
 			assert.equal(crc32OfView(new DataView(bytes.buffer), seed, lo, lo + part.length), zlibCrc32(Buffer.from(part), seed) | 0);

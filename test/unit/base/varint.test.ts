@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { VarintReader, varint64Size, varintSize, writeVarint, writeVarint64 } from '../../../src/base/varint.ts';
 import fc from '../../support/fast-check.ts';
 
-test('base: varint: non-negative integers up to 2^53 round-trip, in the predicted size', () => {
-	fc.assert(
+test('base: varint: non-negative integers up to 2^53 round-trip, in the predicted size', async () => {
+	await fc.assert(
 		fc.property(fc.maxSafeNat(), (value) => {
 			const bytes = new Uint8Array(12);
 			const end = writeVarint(bytes, 1, value);

@@ -76,15 +76,15 @@ function withPrototype(value: Envelope): Envelope {
 	return { ...value, message: { ...value.message } };
 }
 
-test('protocol: peer codec: every envelope survives a round trip', () => {
-	fc.assert(
+test('protocol: peer codec: every envelope survives a round trip', async () => {
+	await fc.assert(
 		fc.property(envelope, (given) => deepEqual(decodeEnvelope(encodeEnvelope(given)), withPrototype(given))),
 		{ numRuns: 500 },
 	);
 });
 
-test('protocol: peer codec: an encoded envelope retains at most one 16 KiB block of other memory', () => {
-	fc.assert(
+test('protocol: peer codec: an encoded envelope retains at most one 16 KiB block of other memory', async () => {
+	await fc.assert(
 		fc.property(envelope, (given) => {
 			const bytes = encodeEnvelope(given);
 			equal(bytes.buffer.byteLength, bytes.length > 2 ** 13 ? bytes.length : 2 ** 14);
@@ -93,8 +93,8 @@ test('protocol: peer codec: an encoded envelope retains at most one 16 KiB block
 	);
 });
 
-test('protocol: peer codec: random bytes never throw', () => {
-	fc.assert(
+test('protocol: peer codec: random bytes never throw', async () => {
+	await fc.assert(
 		fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(20), (bytes, kind) => {
 			decodeEnvelope(bytes);
 			// Prepend a valid header, so that the fields are decoded too.
@@ -104,8 +104,8 @@ test('protocol: peer codec: random bytes never throw', () => {
 	);
 });
 
-test('protocol: peer codec: a truncated envelope, or one with trailing bytes, is rejected', () => {
-	fc.assert(
+test('protocol: peer codec: a truncated envelope, or one with trailing bytes, is rejected', async () => {
+	await fc.assert(
 		fc.property(envelope, fc.nat(), (given, at) => {
 			const bytes = encodeEnvelope(given);
 			equal(decodeEnvelope(bytes.subarray(0, at % bytes.length)), null);
@@ -115,8 +115,8 @@ test('protocol: peer codec: a truncated envelope, or one with trailing bytes, is
 	);
 });
 
-test('protocol: peer codec: a flipped bit never throws, and never decodes to the original envelope', () => {
-	fc.assert(
+test('protocol: peer codec: a flipped bit never throws, and never decodes to the original envelope', async () => {
+	await fc.assert(
 		fc.property(envelope, fc.nat(), fc.nat(7), (given, at, bit) => {
 			const bytes = encodeEnvelope(given);
 			bytes[at % bytes.length] = (bytes[at % bytes.length] as number) ^ (1 << bit);
@@ -156,8 +156,8 @@ test('protocol: peer codec: only appends use the bulk connection', () => {
 	equal(channelOf({ kind: 'timeout_now' }), CHANNEL.control);
 });
 
-test('protocol: peer codec: only heartbeats are replaceable', () => {
-	fc.assert(fc.property(message, (given) => equal(isReplaceable(given), given.kind === 'heartbeat')));
+test('protocol: peer codec: only heartbeats are replaceable', async () => {
+	await fc.assert(fc.property(message, (given) => equal(isReplaceable(given), given.kind === 'heartbeat')));
 });
 
 function append(payloads: readonly Uint8Array[]): Envelope {

@@ -17,8 +17,8 @@ function stream(parts: readonly Uint8Array[]): Uint8Array {
 	return Buffer.concat(parts.map((part) => encodePeerFrame(part, crc32)));
 }
 
-test('protocol: peer frame: a stream is read back correctly however it is chunked', () => {
-	fc.assert(
+test('protocol: peer frame: a stream is read back correctly however it is chunked', async () => {
+	await fc.assert(
 		fc.property(bodies, cuts, (sent, draws) => {
 			const bytes = stream(sent);
 			const offsets = [0, ...draws.map((draw) => draw % (bytes.length + 1)), bytes.length].sort((a, b) => a - b);
@@ -49,9 +49,9 @@ test('protocol: peer frame: frames can arrive one byte at a time', () => {
 	assert.deepEqual(read, [[1, 2, 3], [], [4]]);
 });
 
-test('protocol: peer frame: a flipped bit is detected, or leaves the frame incomplete', () => {
+test('protocol: peer frame: a flipped bit is detected, or leaves the frame incomplete', async () => {
 	const body = Uint8Array.from({ length: 40 }, (_, i) => i);
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.nat({ max: (PEER_FRAME_HEADER_BYTES + 40) * 8 - 1 }), (bit) => {
 			const bytes = stream([body]);
 			bytes[bit >> 3] = (bytes[bit >> 3] ?? 0) ^ (1 << (bit & 7));

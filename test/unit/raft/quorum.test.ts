@@ -17,8 +17,8 @@ function isReachedBy(voters: readonly number[], of: readonly number[], value: nu
 	return voters.filter((slot) => (of[slot] ?? 0) >= value).length * 2 > voters.length;
 }
 
-test('raft: quorum: the result is the highest value that a majority of each half has reached', () => {
-	fc.assert(
+test('raft: quorum: the result is the highest value that a majority of each half has reached', async () => {
+	await fc.assert(
 		fc.property(joint, ({ voters, outgoing, of }) => {
 			const membership = membershipOf(voters, { votersOutgoing: outgoing as Slot[] });
 			const reached = quorumReached(membership, (slot) => of[slot] ?? 0);
@@ -28,8 +28,8 @@ test('raft: quorum: the result is the highest value that a majority of each half
 	);
 });
 
-test('raft: quorum: a vote is won with a majority of each half, lost if one half cannot reach a majority, and otherwise pending', () => {
-	fc.assert(
+test('raft: quorum: a vote is won with a majority of each half, lost if one half cannot reach a majority, and otherwise pending', async () => {
+	await fc.assert(
 		fc.property(joint, ({ voters, outgoing, of }) => {
 			// 0 and 1 are pending, 2 and 3 are rejected, and 4 and 5 are granted.
 			const voteOf = (slot: number) => ((of[slot] ?? 0) < 2 ? undefined : (of[slot] ?? 0) >= 4);

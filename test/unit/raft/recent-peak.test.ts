@@ -20,9 +20,9 @@ test('raft: recent peak: a sample is kept for one span and expires after two', (
 	assert.equal(peak.at(100 + FORGOTTEN_TICKS), 0);
 });
 
-test('raft: recent peak: it covers the last span, and nothing older than three spans', () => {
+test('raft: recent peak: it covers the last span, and nothing older than three spans', async () => {
 	const steps = fc.array(fc.record({ wait: fc.integer({ min: 0, max: 700 }), value: fc.nat(100) }), { maxLength: 40 });
-	fc.assert(
+	await fc.assert(
 		fc.property(steps, (given) => {
 			const peak = new RecentPeak();
 			const noted: { readonly at: number; readonly value: number }[] = [];

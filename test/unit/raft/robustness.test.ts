@@ -151,8 +151,8 @@ for (const [role, make] of [
 	['leader', () => new LoneMember({ terms: [1, 1] }).lead()],
 	['leader during a transfer', () => handingOver()],
 ] as const) {
-	test(`raft: robustness: no peer message makes a ${role} throw`, () => {
-		fc.assert(
+	test(`raft: robustness: no peer message makes a ${role} throw`, async () => {
+		await fc.assert(
 			fc.property(fc.array(event, { maxLength: 40 }), (events) => {
 				const member = make();
 				play(member, events);

@@ -8,8 +8,8 @@ import fc from '../../support/fast-check.ts';
 
 const change = fc.record({ kind: fc.constantFrom('append', 'append', 'append', 'truncate', 'evict'), amount: fc.nat(400) });
 
-test('raft: tail: it matches an array model through growth, truncation and eviction', () => {
-	fc.assert(
+test('raft: tail: it matches an array model through growth, truncation and eviction', async () => {
+	await fc.assert(
 		fc.property(fc.array(change, { maxLength: 40 }), fc.nat(2 ** 31), (changes, start) => {
 			const tail = new Tail(start as Index);
 			let list: Entry[] = [];

@@ -34,8 +34,8 @@ const change = fc.oneof(
 	fc.record({ kind: fc.constant('compact' as const), step: fc.nat(20) }),
 );
 
-test('raft: term map: it matches an array model', () => {
-	fc.assert(
+test('raft: term map: it matches an array model', async () => {
+	await fc.assert(
 		fc.property(fc.array(change, { maxLength: 60 }), (changes) => {
 			const map = new TermMap(ZERO, [], 0 as Index);
 			const model = new Model();

@@ -5,7 +5,8 @@ import { run } from '../../support/processes/run.ts';
 const SCRIPT = `
 import fc from '${import.meta.resolve('../../support/fast-check.ts')}';
 import { testSeed } from '${import.meta.resolve('../../support/seed.ts')}';
-console.log(JSON.stringify([testSeed(100), fc.check(fc.property(fc.nat(), () => true)).seed]));`;
+const failure = await fc.assert(fc.property(fc.nat(), () => false)).catch(String);
+console.log(JSON.stringify([testSeed(100), Number(/seed: (-?[0-9]+)/.exec(failure)[1])]));`;
 
 const runWith = (env) => run(process.execPath, ['--input-type=module', '--eval', SCRIPT], { env: { TEST_SEED: '', SEED: '', ...env } });
 const seedsWith = async (env) => JSON.parse((await runWith(env)).stdout);

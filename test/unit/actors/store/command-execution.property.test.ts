@@ -71,8 +71,8 @@ const corrupted = fc.tuple(operation, fc.nat(), fc.array(fc.tuple(fc.nat(), fc.n
 const garbage = fc.tuple(kinds, fc.uint8Array({ maxLength: 40 })).map(([kind, body]) => command({ kind, body }));
 const payloads = fc.array(fc.oneof({ weight: 4, arbitrary: corrupted }, garbage, fc.uint8Array({ maxLength: 40 })), { minLength: 1, maxLength: 20 });
 
-test('store: robustness: no entry can crash the store', () => {
-	fc.assert(
+test('store: robustness: no entry can crash the store', async () => {
+	await fc.assert(
 		fc.property(payloads, (entries) => {
 			const harness = StoreHarness.bootstrapped(1);
 			harness.apply(entries);
@@ -91,8 +91,8 @@ const commands = fc
 		),
 	);
 
-test('store: determinism: the same entries produce the same bytes, regardless of batching and of which member responds', () => {
-	fc.assert(
+test('store: determinism: the same entries produce the same bytes, regardless of batching and of which member responds', async () => {
+	await fc.assert(
 		fc.property(commands, fc.integer({ min: 1, max: 7 }), (entries, batchSize) => {
 			const [together, apart] = [StoreHarness.bootstrapped(1), StoreHarness.bootstrapped(3)];
 			together.apply(entries);

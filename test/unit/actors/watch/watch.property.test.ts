@@ -351,18 +351,18 @@ function describe({ stream, id, lo, end, start, ended }: Expected): string {
 	return `watcher ${stream}/${id} of ${lo}..${JSON.stringify(end)} from ${start}, ended ${ended}`;
 }
 
-test('watch: model: random watchers with random credit receive all of their events, in order and exactly once', () => {
-	fc.assert(
+test('watch: model: random watchers with random credit receive all of their events, in order and exactly once', async () => {
+	await fc.assert(
 		fc.property(fc.integer(), (seed) => new World(seed).run()),
 		{ numRuns: RUNS, seed: testSeed(20_261_123) },
 	);
 });
 
-test('watch: model: the same holds if most revisions with several changes are streamed', () => {
+test('watch: model: the same holds if most revisions with several changes are streamed', async () => {
 	let pages = 0;
 	const limits = fc.record({ recordsMax: fc.integer({ min: 1, max: 2 }), bytesMax: fc.constantFrom(100, 10_000) });
 	const options = fc.record({ revisionLimits: limits, pageLimits: limits, fragmentBytes: fc.constantFrom(500, 200_000) });
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.integer(), options, (seed, drawn) => {
 			const world = new World(seed, drawn);
 			world.run();
@@ -373,10 +373,10 @@ test('watch: model: the same holds if most revisions with several changes are st
 	assert.ok(pages >= 100, `only ${pages} pages were streamed`);
 });
 
-test('watch: model: the same holds if most small events are batched', () => {
+test('watch: model: the same holds if most small events are batched', async () => {
 	const batchingLimits = { ...BATCHING_LIMITS, watchersMin: 1, burstResponses: 0, responsesPerInterval: 1 };
 	const options = fc.constantFrom<Partial<WatchOptions>>({}, { fragmentBytes: 500 }, { revisionLimits: { recordsMax: 2, bytesMax: 10_000 } });
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.integer(), options, (seed, drawn) => new World(seed, { ...drawn, batchingLimits }).run()),
 		{ numRuns: RUNS, seed: testSeed(20_261_231) },
 	);

@@ -15,12 +15,12 @@ test('dashboard: bytes: a text that begins with a byte order mark is text', () =
 	assert.deepEqual([toText(fromText('\ufeffmarked')), toText('a\xff')], ['\ufeffmarked', null]);
 });
 
-test('dashboard: bytes: a displayed name has no invisible character, and typing it gives the key', () => {
-	fc.assert(fc.property(keys, (key) => parseName(showName(key)) === key && !/[\p{Cc}\p{Cf}]/u.test(showName(key))));
+test('dashboard: bytes: a displayed name has no invisible character, and typing it gives the key', async () => {
+	await fc.assert(fc.property(keys, (key) => parseName(showName(key)) === key && !/[\p{Cc}\p{Cf}]/u.test(showName(key))));
 });
 
-test('dashboard: bytes: a place survives its URL', () => {
-	fc.assert(
+test('dashboard: bytes: a place survives its URL', async () => {
+	await fc.assert(
 		fc.property(keys, keys, keys, (prefix, rest, find) => {
 			const place = { ...placeAt('v3', prefix), key: prefix + rest, find, from: rest };
 			assert.deepEqual(parsePlace(parseRoute(hrefOf(place)).params), place);
@@ -28,8 +28,8 @@ test('dashboard: bytes: a place survives its URL', () => {
 	);
 });
 
-test('dashboard: formats: JSON is indented as JSON.stringify does it', () => {
-	fc.assert(
+test('dashboard: formats: JSON is indented as JSON.stringify does it', async () => {
+	await fc.assert(
 		fc.property(fc.jsonValue({ maxDepth: 5 }), (value) => {
 			assert.equal(showValue(fromText(JSON.stringify(value, null, '\t')), 'JSON').text, JSON.stringify(value, null, 2));
 		}),

@@ -5,8 +5,8 @@ import fc from '../../../support/fast-check.ts';
 
 const WHOLE = { left: 10, top: 20, width: 600, height: 300 };
 
-test("dashboard: treemap: each box's area is proportional to its weight, and every box is inside the bounds", () => {
-	fc.assert(
+test("dashboard: treemap: each box's area is proportional to its weight, and every box is inside the bounds", async () => {
+	await fc.assert(
 		fc.property(fc.array(fc.integer({ min: 1, max: 10_000 }), { minLength: 1, maxLength: 60 }), (weights) => {
 			const sorted = weights.toSorted((a, b) => b - a);
 			const sum = weights.reduce((total, weight) => total + weight, 0);

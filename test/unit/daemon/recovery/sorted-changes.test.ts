@@ -22,17 +22,17 @@ function fill(keys: readonly number[]) {
 
 const anyKeys = fc.oneof(fc.array(anyKey, { maxLength: 3 }), fc.array(anyKey, { minLength: 2_000, maxLength: 3_000 }));
 
-test('recovery: sorted changes: get returns the last change of each key', () => {
+test('recovery: sorted changes: get returns the last change of each key', async () => {
 	const property = fc.property(anyKeys, (keys) => {
 		const { changes, model } = fill(keys);
 		for (let key = 0; key <= KEY_MAX; key++) {
 			assert.deepEqual(changes.get(bytesOf(key)), model.has(key) ? changeOf(key, model.get(key)) : undefined);
 		}
 	});
-	fc.assert(property, { numRuns: 10 });
+	await fc.assert(property, { numRuns: 10 });
 });
 
-test('recovery: sorted changes: a range has its changes in order, in both directions', () => {
+test('recovery: sorted changes: a range has its changes in order, in both directions', async () => {
 	const ranges = fc.array(fc.tuple(anyKey, fc.option(anyKey)), { minLength: 5, maxLength: 5 });
 	const property = fc.property(anyKeys, ranges, (keys, bounds) => {
 		const { changes, model } = fill(keys);
@@ -44,7 +44,7 @@ test('recovery: sorted changes: a range has its changes in order, in both direct
 			assert.deepEqual([...changes.descending(from, to)], expected.toReversed());
 		}
 	});
-	fc.assert(property, { numRuns: 20 });
+	await fc.assert(property, { numRuns: 20 });
 });
 
 test('recovery: sorted changes: a range may begin and end at any key, also at the edge of a chunk', () => {

@@ -40,14 +40,14 @@ function settings(...pairs: readonly (readonly [id: number, value: number])[]): 
 	);
 }
 
-test('h2: frames: written frames are read back, however the bytes are split', () => {
+test('h2: frames: written frames are read back, however the bytes are split', async () => {
 	const frame = fc.record({
 		type: fc.nat(255),
 		flags: fc.nat(255),
 		streamId: fc.nat(2 ** 31 - 1),
 		payload: fc.uint8Array({ maxLength: 300 }),
 	});
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(frame, { maxLength: 8 }), fc.array(fc.nat(), { maxLength: 30 }), (frames, offsets) => {
 			const writer = new FrameWriter();
 			for (const { type, flags, streamId, payload } of frames) {
@@ -83,8 +83,8 @@ test('h2: frames: an oversized frame is rejected from its header, and a bad pref
 	assert.throws(() => read([Buffer.from('PRI *'), Buffer.from('x')]), { name: 'H2ConnectionError', code: 1 });
 });
 
-test('h2: frames: any input yields frames or a frame size error', () => {
-	fc.assert(
+test('h2: frames: any input yields frames or a frame size error', async () => {
+	await fc.assert(
 		fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 8 }), (chunks) => {
 			try {
 				read([PREFACE, ...chunks]);

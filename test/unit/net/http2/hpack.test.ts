@@ -83,7 +83,7 @@ test('h2: hpack: responses with Huffman coding, with table evictions (C.6)', () 
 	check(new HpackDecoder(256), vectors(blocks, RESPONSES, [222, 222, 215]));
 });
 
-test('h2: huffman: every byte string round-trips', () => {
+test('h2: huffman: every byte string round-trips', async () => {
 	const codes = new Map<number, string>();
 	for (const [bits, { first, symbols }] of CODES_BY_LENGTH.entries()) {
 		for (const [i, symbol] of symbols.entries()) {
@@ -91,7 +91,7 @@ test('h2: huffman: every byte string round-trips', () => {
 		}
 	}
 	assert.equal(codes.size, 257);
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.uint8Array({ maxLength: 60 }), (text) => {
 			const bits = Array.from(text, (symbol) => codes.get(symbol)).join('');
 			const padded = bits.padEnd(8 * Math.ceil(bits.length / 8), '1');
@@ -111,8 +111,8 @@ test('h2: huffman: a full byte of padding, zero padding and the EOS symbol are r
 	}
 });
 
-test('h2: hpack: any input yields fields or a compression error, and the table stays within its size', () => {
-	fc.assert(
+test('h2: hpack: any input yields fields or a compression error, and the table stays within its size', async () => {
+	await fc.assert(
 		fc.property(fc.array(fc.uint8Array({ maxLength: 120 }), { maxLength: 8 }), (blocks) => {
 			const decoder = new HpackDecoder();
 			for (const block of blocks) {

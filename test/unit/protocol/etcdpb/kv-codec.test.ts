@@ -113,8 +113,8 @@ for (const depth of [TXN_DEPTH_MAX + 1, 5_000]) {
 	});
 }
 
-test('rpc: kv codec: no input makes a decoder throw', () => {
-	fc.assert(
+test('rpc: kv codec: no input makes a decoder throw', async () => {
+	await fc.assert(
 		fc.property(fc.uint8Array({ maxLength: 60 }), (body) => {
 			for (const decode of [decodePut, decodeDeleteRange, decodeRange, decodeTxn, decodeCompact]) {
 				decode(body);

@@ -23,8 +23,8 @@ const id = fc.oneof(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), fc.constantFrom(1n,
 const seconds = fc.nat({ max: 9_000_000_000 });
 const HEADER = { ids: makeHeaderIds(0xabcn, 2n ** 64n - 1n), revision: 5, term: 3 };
 
-test('rpc: lease codec: IDs in commands and requests round-trip as exact int64 values', () => {
-	fc.assert(
+test('rpc: lease codec: IDs in commands and requests round-trip as exact int64 values', async () => {
+	await fc.assert(
 		fc.property(id, seconds, fc.array(id), (one, ttl, many) => {
 			assert.deepEqual(decodeLeaseGrant(encodeLeaseGrant({ id: one, ttl })), { kind: 'lease_grant', id: one, ttl });
 			assert.deepEqual(decodeLeaseRevoke(pb.LeaseRevokeRequest.encode({ ID: longFromBigint(one) }).finish()), { kind: 'lease_revoke', id: one });
@@ -38,8 +38,8 @@ test('rpc: lease codec: IDs in commands and requests round-trip as exact int64 v
 	);
 });
 
-test('rpc: lease codec: responses decode as the protocol specifies', () => {
-	fc.assert(
+test('rpc: lease codec: responses decode as the protocol specifies', async () => {
+	await fc.assert(
 		// No lease has ID 0, which is omitted on the wire.
 		fc.property(
 			id.filter((each) => each !== 0n),

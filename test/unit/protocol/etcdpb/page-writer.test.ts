@@ -11,8 +11,8 @@ const size = fc.oneof(
 	fc.integer({ min: 1, max: 3 * BLOCK_BYTES }),
 );
 
-test('rpc: page writer: the pieces of each page encode its key-values as field 2, regardless of block boundaries and later writes', () => {
-	fc.assert(
+test('rpc: page writer: the pieces of each page encode its key-values as field 2, regardless of block boundaries and later writes', async () => {
+	await fc.assert(
 		fc.property(fc.array(fc.array(size, { maxLength: 4 }), { maxLength: 4 }), (pages) => {
 			const writer = new PageWriter();
 			const reference = new ProtoWriter();

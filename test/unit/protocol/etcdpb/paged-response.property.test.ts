@@ -89,7 +89,7 @@ function assertEqualResponses([whole, paged]: readonly Subject[], { operation, l
 	assert.deepEqual([response.bytes, received], [expected.length, expected]);
 }
 
-test('rpc: paged response: it equals the whole response, despite later writes and compactions', () => {
+test('rpc: paged response: it equals the whole response, despite later writes and compactions', async () => {
 	const anyCase = fc.record({
 		operation: fc.oneof(range, change, { weight: 3, arbitrary: readsItsWrites }),
 		later: fc.array(change, { maxLength: 10 }),
@@ -106,7 +106,7 @@ test('rpc: paged response: it equals the whole response, despite later writes an
 		}
 		assertEqualResponses(subjects, each);
 	});
-	fc.assert(property, { seed: SEED, numRuns: RUNS });
+	await fc.assert(property, { seed: SEED, numRuns: RUNS });
 });
 
 for (const isOld of [false, true]) {

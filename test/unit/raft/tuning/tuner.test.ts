@@ -212,7 +212,7 @@ test('raft: tuner: the heartbeat rate follows the shortest timeout among the vot
 	assert.deepEqual([proposal, leader.tuner.shortestInEffect(DEFAULT, leader.now)], [50, 50]);
 });
 
-test('raft: tuner: for any gaps, fsyncs and delayed probes, proposals stay between the minimum and the configured timeout', () => {
+test('raft: tuner: for any gaps, fsyncs and delayed probes, proposals stay between the minimum and the configured timeout', async () => {
 	const report = fc.record({
 		voter: fc.constantFrom(...VOTERS),
 		rtt: fc.nat(2_000),
@@ -220,7 +220,7 @@ test('raft: tuner: for any gaps, fsyncs and delayed probes, proposals stay betwe
 		fsync: fc.nat(2_000),
 		wait: fc.integer({ min: 10, max: 1_500 }),
 	});
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(report, { maxLength: 30 }), fc.integer({ min: 15, max: DEFAULT }), (reports, first) => {
 			const leader = new Leader(first);
 			for (const { voter, rtt, silence, fsync, wait } of reports) {

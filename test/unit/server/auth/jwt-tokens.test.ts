@@ -117,9 +117,9 @@ test('jwt: keys: a key that does not match the algorithm is rejected at startup'
 	assert.throws(() => new Issuer('RS256', { publicKey: write('none', 'no key'), privateKey: '' }), /contains no PEM key/);
 });
 
-test('jwt: claims: arbitrary claims are either fully valid or rejected', () => {
+test('jwt: claims: arbitrary claims are either fully valid or rejected', async () => {
 	const anything = fc.record({ username: fc.anything(), revision: fc.anything(), exp: fc.anything() }, { requiredKeys: [] });
-	fc.assert(
+	await fc.assert(
 		fc.property(anything, (claims) => {
 			const read = readClaims(claims);
 			const isWhole = typeof claims.username === 'string' && typeof claims.revision === 'number' && typeof claims.exp === 'number';

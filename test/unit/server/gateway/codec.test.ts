@@ -41,16 +41,16 @@ function bytesOf(json: string, encoding: BytesEncoding = 'base64', shape = RANGE
 }
 
 describe('api: gateway codec', () => {
-	test('api: gateway codec: JSON survives a round trip through protobuf', () => {
-		fc.assert(
+	test('api: gateway codec: JSON survives a round trip through protobuf', async () => {
+		await fc.assert(
 			fc.property(txn, (message) => {
 				assert.deepEqual(JSON.parse(messageToJson(TXN, bytesOf(JSON.stringify(message), 'base64', TXN), 'base64')), message);
 			}),
 		);
 	});
 
-	test('api: gateway codec: the utf8 encoding round-trips any bytes, including invalid UTF-8', () => {
-		fc.assert(
+	test('api: gateway codec: the utf8 encoding round-trips any bytes, including invalid UTF-8', async () => {
+		await fc.assert(
 			fc.property(fc.uint8Array({ minLength: 1 }), (key) => {
 				const json = messageToJson(RANGE, bytesOf(JSON.stringify({ key: Buffer.from(key).toString('base64') })), 'utf8');
 				const again = bytesOf(json, 'utf8');
@@ -89,9 +89,9 @@ describe('api: gateway codec', () => {
 		});
 	}
 
-	test('api: gateway codec: no input makes it throw', () => {
+	test('api: gateway codec: no input makes it throw', async () => {
 		const piece = fc.constantFrom('{', '}', '[', ']', ',', ':', '"key"', '"limit"', '"', '\\', '1', '-', 'null', 'true', ' ', '\u0000', '"success"');
-		fc.assert(fc.property(fc.array(piece, { maxLength: 30 }), (pieces) => void messageFromJson(TXN, pieces.join(''), 'utf8')));
+		await fc.assert(fc.property(fc.array(piece, { maxLength: 30 }), (pieces) => void messageFromJson(TXN, pieces.join(''), 'utf8')));
 	});
 
 	test('api: gateway codec: a message in pieces prints the same as the whole message', () => {
@@ -103,12 +103,12 @@ describe('api: gateway codec', () => {
 		assert.equal(printed, messageToJson(shape, Buffer.concat(pieces), 'base64'));
 	});
 
-	test("api: gateway codec: the pieces of a response may end anywhere in a field's content", () => {
+	test("api: gateway codec: the pieces of a response may end anywhere in a field's content", async () => {
 		const shape = shapeOf('etcdserverpb.RangeResponse');
 		// Two fields of 2 + 8 bytes, and a number.
 		const whole = bytesOf('{"kvs":[{"key":"YWFhYWFh"},{"key":"YmJiYmJi"}],"count":"2"}', 'base64', shape);
 		const cuts = Array.from({ length: 20 }, (_, i) => i + 1).filter((at) => at % 10 !== 1);
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.subarray(cuts), (chosen) => {
 				const edges = [0, ...chosen, whole.length];
 				const printer = new PiecewiseJson(shape, 'base64');
@@ -118,9 +118,9 @@ describe('api: gateway codec', () => {
 		);
 	});
 
-	test('api: gateway codec: a stream is split into the same objects regardless of chunk boundaries', () => {
+	test('api: gateway codec: a stream is split into the same objects regardless of chunk boundaries', async () => {
 		const whole = Buffer.from('{"a":"}\\"{"}\n {"b":{"c":"é"}}{}');
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.array(fc.nat(whole.length), { maxLength: 6 }), (cuts) => {
 				const messages = new JsonMessages(1_000);
 				const edges = [0, ...cuts.sort((a, b) => a - b), whole.length];

@@ -17,8 +17,8 @@ function split(whole: Buffer, offsets: readonly number[]): Buffer[] {
 	return [0, ...at].map((lo, i) => whole.subarray(lo, at[i] ?? whole.length));
 }
 
-test('grpc: framing: messages are reassembled unchanged, however the bytes are split', () => {
-	fc.assert(
+test('grpc: framing: messages are reassembled unchanged, however the bytes are split', async () => {
+	await fc.assert(
 		fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 6 }), fc.array(fc.nat(), { maxLength: 40 }), (messages, offsets) => {
 			const reader = new GrpcMessageReader(300);
 			const seen: Buffer[] = [];
@@ -76,10 +76,10 @@ test('grpc: framing: compressed messages and unknown flags are rejected', () => 
 	}
 });
 
-test('grpc: headers: status messages are percent-encoded where necessary', () => {
+test('grpc: headers: status messages are percent-encoded where necessary', async () => {
 	assert.equal(encodeGrpcMessage('etcdserver: no leader'), 'etcdserver: no leader');
 	assert.equal(encodeGrpcMessage('50% ö\n'), '50%25 %C3%B6%0A');
-	fc.assert(fc.property(fc.string({ unit: 'grapheme' }), (text) => decodeURIComponent(encodeGrpcMessage(text)) === text));
+	await fc.assert(fc.property(fc.string({ unit: 'grapheme' }), (text) => decodeURIComponent(encodeGrpcMessage(text)) === text));
 });
 
 test('grpc: headers: timeouts have at most eight digits and a unit', () => {

@@ -34,8 +34,8 @@ test('v2: form: the first malformed pair determines the error', () => {
 	assert.equal(form.error, 'invalid URL escape "%2"');
 });
 
-test('v2: form: no input makes the parser throw', () => {
-	fc.assert(
+test('v2: form: no input makes the parser throw', async () => {
+	await fc.assert(
 		fc.property(fc.uint8Array(), fc.string(), (body, query) => {
 			const form = parseForm({ method: 'PUT', contentType: URLENCODED, body: Buffer.from(body).toString('latin1'), query });
 			parseParameters('PUT', form);

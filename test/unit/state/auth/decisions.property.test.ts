@@ -172,9 +172,9 @@ function records(store: AuthStore): readonly string[] {
 	return rows;
 }
 
-test('auth: decisions: random changes and requests match the model, identically on every member', () => {
+test('auth: decisions: random changes and requests match the model, identically on every member', async () => {
 	assert.equal(Object.keys(PERMISSION).length, TYPES.length);
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
 			const world = new World();
 			const beginning: Step[] = [

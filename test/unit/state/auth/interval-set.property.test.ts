@@ -56,8 +56,8 @@ function keysIn({ key: from, rangeEnd }: { readonly key: Uint8Array; readonly ra
 		: KEYS.filter((each) => compareBytes(each, range.lo) >= 0 && (range.hi === null || compareBytes(each, range.hi) < 0));
 }
 
-test('auth: ranges (GHSA-xg4h-6gfc-h4m8): a request is allowed only if every key that it selects is granted', () => {
-	fc.assert(
+test('auth: ranges (GHSA-xg4h-6gfc-h4m8): a request is allowed only if every key that it selects is granted', async () => {
+	await fc.assert(
 		fc.property(fc.array(pairFrom(key), { maxLength: 5 }), pairFrom(bytes), (grants, request) => {
 			const set = new IntervalSet(grants.map((grant) => toInterval(grant.key, grant.rangeEnd)));
 			const granted = new Set(grants.flatMap(keysIn));
@@ -70,8 +70,8 @@ test('auth: ranges (GHSA-xg4h-6gfc-h4m8): a request is allowed only if every key
 	);
 });
 
-test('auth: ranges: a single key is allowed if and only if it is granted', () => {
-	fc.assert(
+test('auth: ranges: a single key is allowed if and only if it is granted', async () => {
+	await fc.assert(
 		fc.property(fc.array(pairFrom(key), { maxLength: 5 }), key, (grants, requested) => {
 			const set = new IntervalSet(grants.map((grant) => toInterval(grant.key, grant.rangeEnd)));
 			const isGranted = grants.some((grant) => keysIn(grant).some((each) => compareBytes(each, requested) === 0));
@@ -81,8 +81,8 @@ test('auth: ranges: a single key is allowed if and only if it is granted', () =>
 	);
 });
 
-test('auth: ranges: no two intervals of a set overlap or touch', () => {
-	fc.assert(
+test('auth: ranges: no two intervals of a set overlap or touch', async () => {
+	await fc.assert(
 		fc.property(fc.array(pairFrom(key), { maxLength: 8 }), (grants) => {
 			const { intervals } = new IntervalSet(grants.map((grant) => toInterval(grant.key, grant.rangeEnd)));
 			for (const [i, { hi }] of intervals.slice(0, -1).entries()) {

@@ -185,8 +185,8 @@ const step = fc.oneof(
 	fc.record({ kind: fc.constant('expire' as const), ids: fc.array(id, { maxLength: 4 }) }),
 );
 
-test('lease: random histories: keys, leases and revisions match a map of keys to leases', () => {
-	fc.assert(
+test('lease: random histories: keys, leases and revisions match a map of keys to leases', async () => {
+	await fc.assert(
 		fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
 			const leases = new Leases();
 			const granted = new Set<bigint>();

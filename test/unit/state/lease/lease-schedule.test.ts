@@ -135,14 +135,14 @@ test('lease: schedule: a backlog of checkpoints does not delay expiry', () => {
 	assert.deepEqual(expired(subject), [100n]);
 });
 
-test('lease: schedule: random histories: each lease expires at the first tick after its TTL, the most overdue first', () => {
+test('lease: schedule: random histories: each lease expires at the first tick after its TTL, the most overdue first', async () => {
 	const step = fc.oneof(
 		fc.record({ kind: fc.constant('add' as const), id: fc.bigInt(1n, 6n), ttl: fc.integer({ min: 1, max: 20 }), extension: fc.nat({ max: 12 }) }),
 		fc.record({ kind: fc.constant('renew' as const), id: fc.bigInt(1n, 6n) }),
 		fc.record({ kind: fc.constant('remove' as const), id: fc.bigInt(1n, 6n) }),
 		fc.record({ kind: fc.constant('tick' as const), count: fc.integer({ min: 1, max: 60 }) }),
 	);
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
 			const subject = schedule();
 			const model = new Map<bigint, { readonly ttl: number; deadline: number }>();

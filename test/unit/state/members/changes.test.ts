@@ -120,7 +120,7 @@ test('members: changes: the last voter cannot be removed', () => {
 	assert.deepEqual(engine.read(membershipOf).voters, [3]);
 });
 
-test('members: changes: an arbitrary command never throws, and changes at most one voter', () => {
+test('members: changes: an arbitrary command never throws, and changes at most one voter', async () => {
 	const anyBody = fc.record({
 		id: fc.oneof(fc.constantFrom('a1', 'b2', 'c3', 'd4', 'e5'), fc.anything()),
 		peerUrls: fc.oneof(fc.array(fc.constantFrom('http://a1:2380', 'http://n:1')), fc.anything()),
@@ -128,7 +128,7 @@ test('members: changes: an arbitrary command never throws, and changes at most o
 		learnersMax: fc.oneof(fc.nat(3), fc.anything()),
 	});
 	const kinds = [addMember, removeMember, updateMember, promoteMember];
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(fc.tuple(fc.nat(kinds.length - 1), anyBody), { maxLength: 12 }), (steps) => {
 			const engine = founded();
 			for (const [i, [kind, body]] of steps.entries()) {

@@ -126,7 +126,7 @@ function assertValid({ voters, votersOutgoing, learners, learnersNext, autoLeave
 	assert.ok(autoLeave ? added <= 1 && removed <= 1 : added + removed <= 1, `${before.voters} to ${voters}`);
 }
 
-test('members: replacement: any sequence of arbitrary commands yields memberships that the Raft core accepts', () => {
+test('members: replacement: any sequence of arbitrary commands yields memberships that the Raft core accepts', async () => {
 	const anyId = fc.oneof(fc.constantFrom('a1', 'b2', 'c3', 'd4', 'e5', 'f6'), fc.anything());
 	const anyBody = fc.record({
 		id: anyId,
@@ -137,7 +137,7 @@ test('members: replacement: any sequence of arbitrary commands yields membership
 	});
 	const kinds = [replaceMember, addMember, removeMember, promoteMember, updateMember, replaceMember];
 	const steps = fc.array(fc.tuple(fc.nat(kinds.length), anyBody), { maxLength: 16 });
-	fc.assert(
+	await fc.assert(
 		fc.property(steps, (drawn) => {
 			const engine = bootstrappedEngine();
 			for (const [i, [kind, body]] of drawn.entries()) {

@@ -24,10 +24,10 @@ test('members: tuning record: the last applied value is read back', () => {
 	}
 });
 
-test('members: tuning record: an invalid body never throws and leaves the record unchanged', () => {
+test('members: tuning record: an invalid body never throws and leaves the record unchanged', async () => {
 	const engine = emptyStore();
 	engine.write((view) => executeTune(view, encodeTune(300)));
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.oneof(fc.uint8Array({ maxLength: 8 }), fc.constantFrom(Uint8Array.of(0, 0, 0, 0), Uint8Array.of(0, 0, 0xc3, 0x51))), (body) => {
 			const before = engine.read(tunedElection);
 			const milliseconds = body.length === 4 ? Buffer.from(body).readUInt32BE() : 0;

@@ -99,7 +99,7 @@ test('mvcc: etcd: random requests get the same responses, errors and hashes as f
 	const subject = new Subject(TEST_KEY_LIMIT);
 	const arbitrary = fc.oneof({ weight: 5, arbitrary: put }, deleteRange, { weight: 3, arbitrary: range }, { weight: 4, arbitrary: txn });
 	const seen = new Set<string>();
-	for (const [i, sampled] of fc.sample(arbitrary, { seed: SEED, numRuns: OPERATIONS }).entries()) {
+	for (const [i, sampled] of (await fc.sample(arbitrary, { seed: SEED, numRuns: OPERATIONS })).entries()) {
 		const operation = withoutSortInTxn(withDeterministicSort(sampled));
 		if (i % COMPACT_EVERY === COMPACT_EVERY - 1) {
 			await compactBoth(subject, subject.state().revision - COMPACT_LAG);

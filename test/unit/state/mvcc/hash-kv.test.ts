@@ -95,8 +95,8 @@ function play(steps: readonly Step[]): { readonly subject: Subject; readonly mod
 	return { subject, model };
 }
 
-test("mvcc: hash: every readable revision matches etcd's algorithm, before, during and after a sweep", () => {
-	fc.assert(
+test("mvcc: hash: every readable revision matches etcd's algorithm, before, during and after a sweep", async () => {
+	await fc.assert(
 		fc.property(history, fc.integer({ min: 1, max: 4 }), fc.nat({ max: 5 }), (steps, page, slices) => {
 			const { subject, model } = play(steps);
 			for (let i = 0; i < slices; i++) {

@@ -60,14 +60,14 @@ function countInPages(
 	return [reading.count, reading.more];
 }
 
-test('mvcc: key counts: match a full scan at any revision, whatever happens between two counts', () => {
+test('mvcc: key counts: match a full scan at any revision, whatever happens between two counts', async () => {
 	const options = fc.record({
 		spanKeys: fc.integer({ min: 1, max: 3 }),
 		spansMax: fc.constantFrom(3, 100),
 		changeBytesMax: fc.constantFrom(300, 10_000),
 		edgeBytesMax: fc.constantFrom(3, 100),
 	});
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(step, { maxLength: 60, size: 'max' }), options, fc.constantFrom(TEST_KEY_LIMIT, 1_890), (steps, each, keyLimit) => {
 			const subject = new Subject(keyLimit);
 			const counts = new KeyCounts(each);

@@ -47,8 +47,8 @@ function kept(events: readonly ModelEvent[], compactRevision: number): string[] 
 	return events.filter((event) => event.main > compactRevision || survives(event)).map(({ main, sub }) => `${main}_${sub}`);
 }
 
-test('mvcc: keyspace: random histories with compactions match the model', () => {
-	fc.assert(
+test('mvcc: keyspace: random histories with compactions match the model', async () => {
+	await fc.assert(
 		fc.property(history, fc.constantFrom(TEST_KEY_LIMIT, 1_890), (steps, keyLimit) => {
 			const subject = new Subject(keyLimit);
 			const model = new Model();
@@ -61,10 +61,10 @@ test('mvcc: keyspace: random histories with compactions match the model', () => 
 	);
 });
 
-test('mvcc: keyspace: random histories match the model on LMDB too', () => {
+test('mvcc: keyspace: random histories match the model on LMDB too', async () => {
 	const path = mkdtempSync(join(tmpdir(), 'quorate-mvcc-'));
 	try {
-		fc.assert(
+		await fc.assert(
 			fc.property(history, (steps) => {
 				const engine = openLmdbEngine({ path: mkdtempSync(join(path, 'run-')), trees: STORE_TREE_NAMES, mode: 'checkpointed', mapBytes: 2 ** 28 });
 				const subject = new Subject(TEST_KEY_LIMIT, engine);
@@ -81,8 +81,8 @@ test('mvcc: keyspace: random histories match the model on LMDB too', () => {
 	}
 });
 
-test('mvcc: keyspace: every retained revision reads the same, whether or not the sweep has run', () => {
-	fc.assert(
+test('mvcc: keyspace: every retained revision reads the same, whether or not the sweep has run', async () => {
+	await fc.assert(
 		fc.property(history, fc.boolean(), (steps, sweptToTheEnd) => {
 			const subject = new Subject(TEST_KEY_LIMIT);
 			const model = new Model();
@@ -101,8 +101,8 @@ test('mvcc: keyspace: every retained revision reads the same, whether or not the
 	);
 });
 
-test('mvcc: compaction: a finished sweep leaves exactly what must be kept, however it was sliced and interrupted', () => {
-	fc.assert(
+test('mvcc: compaction: a finished sweep leaves exactly what must be kept, however it was sliced and interrupted', async () => {
+	await fc.assert(
 		fc.property(history, (steps) => {
 			const subject = new Subject(TEST_KEY_LIMIT);
 			const model = new Model();

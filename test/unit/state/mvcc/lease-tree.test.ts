@@ -27,8 +27,8 @@ function leasesOf(tree: LeaseTree, engine: MemoryEngine): LeaseRecord[] {
 	return found;
 }
 
-test('mvcc: lease tree: returns the stored leases and their keys in byte order, for keys of any length', () => {
-	fc.assert(
+test('mvcc: lease tree: returns the stored leases and their keys in byte order, for keys of any length', async () => {
+	await fc.assert(
 		fc.property(fc.array(step, { maxLength: 60 }), fc.constantFrom(TEST_KEY_LIMIT, 1_890), (steps, limit) => {
 			const engine = new MemoryEngine(STORE_TREE_NAMES);
 			const tree = new LeaseTree(limit);

@@ -75,8 +75,8 @@ function readInPages(
 
 for (const holds of [true, false]) {
 	const how = holds ? 'with the revision pinned' : 'while the revision is readable';
-	test(`mvcc: range reader: pages read between writes and compactions, ${how}, match a single read`, () => {
-		fc.assert(
+	test(`mvcc: range reader: pages read between writes and compactions, ${how}, match a single read`, async () => {
+		await fc.assert(
 			fc.property(anyCase, fc.constantFrom(TEST_KEY_LIMIT, 1_890), (each, keyLimit) => {
 				const subject = new Subject(keyLimit);
 				for (const one of each.before) {

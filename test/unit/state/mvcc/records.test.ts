@@ -22,8 +22,8 @@ const keyValue = fc.record({
 	lease: fc.oneof(fc.constant(0n), int64),
 });
 
-test('mvcc: stored key-value: matches the generated protobuf encoder byte for byte', () => {
-	fc.assert(
+test('mvcc: stored key-value: matches the generated protobuf encoder byte for byte', async () => {
+	await fc.assert(
 		fc.property(keyValue, (kv) => {
 			const message = { key: kv.key, create_revision: kv.createRevision, mod_revision: kv.modRevision, version: kv.version, value: kv.value };
 			const lease = { low: Number(BigInt.asIntN(32, kv.lease)), high: Number(BigInt.asIntN(32, kv.lease >> 32n)), unsigned: false };
@@ -44,8 +44,8 @@ test('mvcc: history: a record with a large value passes its checksums, with and 
 	}
 });
 
-test('mvcc: stored key-value: survives a round trip', () => {
-	fc.assert(
+test('mvcc: stored key-value: survives a round trip', async () => {
+	await fc.assert(
 		fc.property(keyValue, (kv) => {
 			assert.deepEqual(decodeKeyValue(encodeKeyValue(kv)), { ...kv });
 		}),
@@ -67,8 +67,8 @@ const latest: fc.Arbitrary<LatestRecord> = fc
 	})
 	.map((record) => ({ ...record, create: Math.min(record.create, record.main) }));
 
-test('mvcc: latest record: survives a round trip at any offset', () => {
-	fc.assert(
+test('mvcc: latest record: survives a round trip at any offset', async () => {
+	await fc.assert(
 		fc.property(latest, fc.nat({ max: 5 }), (record, at) => {
 			const bytes = new Uint8Array(at + latestSize(record));
 			const dataView = new DataView(bytes.buffer);
@@ -78,14 +78,14 @@ test('mvcc: latest record: survives a round trip at any offset', () => {
 	);
 });
 
-test('mvcc: latest record: the value size follows all other fields, and has a flag of its own', () => {
+test('mvcc: latest record: the value size follows all other fields, and has a flag of its own', async () => {
 	const SIZED = 4;
 	const bytesOf = (record: LatestRecord): Uint8Array => {
 		const bytes = new Uint8Array(latestSize(record));
 		writeLatest(new DataView(bytes.buffer), 0, record);
 		return bytes;
 	};
-	fc.assert(
+	await fc.assert(
 		fc.property(latest, (record) => {
 			const before = bytesOf({ ...record, valueBytes: UNKNOWN_BYTES });
 			const now = bytesOf({ ...record, valueBytes: 7 });

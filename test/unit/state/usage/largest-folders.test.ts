@@ -27,9 +27,9 @@ test('space: largest folders: a folder that holds nearly all of its parent is sk
 	]);
 });
 
-test('space: largest folders: the shares cover all keys and bytes exactly once', () => {
+test('space: largest folders: the shares cover all keys and bytes exactly once', async () => {
 	const key = fc.string({ unit: fc.constantFrom('/', 'a', 'b', 'c'), minLength: 1, maxLength: 8 });
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.dictionary(key, fc.nat({ max: 100 })), fc.integer({ min: 1, max: 12 }), (sizes, most) => {
 			const totals = totalsWith(sizes);
 			const shares = largestFolders(totals, most);

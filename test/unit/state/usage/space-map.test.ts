@@ -17,9 +17,9 @@ function assertExact(store: ChangedStore, map: SpaceMap): void {
 	}
 }
 
-test('space: map: each folder matches a full scan, even if keys change during the initial count', () => {
+test('space: map: each folder matches a full scan, even if keys change during the initial count', async () => {
 	const page = fc.integer({ min: 1, max: 4 });
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(change, { maxLength: 150 }), fc.nat({ max: 150 }), page, (changes, countedFrom, pageRecords) => {
 			const store = new ChangedStore();
 			const map = new SpaceMap({ latest: store.latest, foldersMax: 16, pageRecords });

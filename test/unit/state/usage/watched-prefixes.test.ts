@@ -19,8 +19,8 @@ function assertExact(store: ChangedStore, watched: WatchedPrefixes): void {
 	}
 }
 
-test('space: watched prefixes: counts match a full scan after every change and every restart', () => {
-	fc.assert(
+test('space: watched prefixes: counts match a full scan after every change and every restart', async () => {
+	await fc.assert(
 		fc.property(fc.array(change, { maxLength: 80 }), fc.nat({ max: 80 }), fc.nat({ max: 80 }), (changes, watchedFrom, startedAt) => {
 			const store = new ChangedStore();
 			let watched = new WatchedPrefixes(store.latest);
@@ -79,8 +79,8 @@ test('space: watched prefixes: a forgotten prefix leaves nothing in the store', 
 	);
 });
 
-test('space: watched prefixes: keys that change while a large prefix is being counted are counted once, even across a restart', () => {
-	fc.assert(
+test('space: watched prefixes: keys that change while a large prefix is being counted are counted once, even across a restart', async () => {
+	await fc.assert(
 		fc.property(fc.array(change, { maxLength: 40 }), fc.array(change, { maxLength: 40 }), fc.nat({ max: 40 }), (before, meanwhile, startedAt) => {
 			const store = new ChangedStore();
 			for (const operation of before) {

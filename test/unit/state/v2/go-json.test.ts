@@ -21,13 +21,13 @@ test('v2: go-json: a real U+FFFD and a byte order mark stay as they are', () => 
 	assert.equal(goJsonString(text.encode('\ufeffa\ufffd')), '"\ufeffa\ufffd"');
 });
 
-test('v2: go-json: text survives a round trip, and arbitrary bytes yield valid JSON', () => {
-	fc.assert(
+test('v2: go-json: text survives a round trip, and arbitrary bytes yield valid JSON', async () => {
+	await fc.assert(
 		fc.property(fc.string({ unit: 'binary' }), (value) => {
 			assert.equal(JSON.parse(goJsonString(text.encode(value))), value);
 		}),
 	);
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.uint8Array(), (bytes) => {
 			assert.equal(typeof JSON.parse(goJsonString(bytes)), 'string');
 		}),

@@ -21,8 +21,8 @@ const request: fc.Arbitrary<V2Request> = fc.record({
 	expiration: time,
 });
 
-test('v2: request: every request survives a round trip', () => {
-	fc.assert(fc.property(request, (each) => assert.deepEqual(decodeV2Request(encodeV2Request(each)), { ...each })));
+test('v2: request: every request survives a round trip', async () => {
+	await fc.assert(fc.property(request, (each) => assert.deepEqual(decodeV2Request(encodeV2Request(each)), { ...each })));
 });
 
 test('v2: request: version 1, which has no time or TTL, is decoded correctly', () => {

@@ -104,8 +104,8 @@ const someRequest: fc.Arbitrary<NaiveRequest> = fc.record({
 });
 const someCutoff = fc.constantFrom(NOW - 3_000, NOW - 1, NOW, NOW + 1_000, NOW + 2_000);
 
-test('v2: tree: any sequence of mutations and expiries yields the same responses and listings as the naive tree', () => {
-	fc.assert(
+test('v2: tree: any sequence of mutations and expiries yields the same responses and listings as the naive tree', async () => {
+	await fc.assert(
 		fc.property(fc.array(fc.oneof({ weight: 6, arbitrary: someRequest }, someCutoff), { maxLength: 40 }), (requests) => {
 			const tree = new Tree();
 			const naive = new NaiveTree(NOW);
@@ -216,9 +216,9 @@ test('v2: tree: a corrupt record is fatal instead of being returned', () => {
 	assert.throws(() => tree.get('/a'), FatalError);
 });
 
-test('v2: execute: any body gets a response, and a rejected body does not change the tree', () => {
+test('v2: execute: any body gets a response, and a rejected body does not change the tree', async () => {
 	const tree = new Tree();
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.uint8Array({ maxLength: 60 }), fc.constantFrom(0, 1), fc.integer({ min: 0, max: 9 }), (bytes, version, operation) => {
 			const body = Uint8Array.of(version, operation, ...bytes);
 			const records = tree.records();

@@ -22,8 +22,8 @@ const history = fc.array(fc.record({ advance: fc.nat({ max: 2 }), bytes: fc.inte
 	});
 });
 
-test('watch: chunks: every event is in exactly one chunk, in order', () => {
-	fc.assert(
+test('watch: chunks: every event is in exactly one chunk, in order', async () => {
+	await fc.assert(
 		fc.property(history, fc.boolean(), (events, fragment) => {
 			const chunks = cutChunks(events, fragment ? WATCH_FLAG.fragment : 0, 0, MAX);
 			assert.deepEqual(
@@ -35,8 +35,8 @@ test('watch: chunks: every event is in exactly one chunk, in order', () => {
 	);
 });
 
-test('watch: chunks: without fragments, no revision spans two chunks', () => {
-	fc.assert(
+test('watch: chunks: without fragments, no revision spans two chunks', async () => {
+	await fc.assert(
 		fc.property(history, (events) => {
 			const chunks = cutChunks(events, 0, 0, MAX);
 			let at = 0;
@@ -50,8 +50,8 @@ test('watch: chunks: without fragments, no revision spans two chunks', () => {
 	);
 });
 
-test('watch: chunks: with fragments, only a single event may exceed the limit, and a chunk is a fragment unless it ends a revision', () => {
-	fc.assert(
+test('watch: chunks: with fragments, only a single event may exceed the limit, and a chunk is a fragment unless it ends a revision', async () => {
+	await fc.assert(
 		fc.property(history, (events) => {
 			let at = 0;
 			for (const chunk of cutChunks(events, WATCH_FLAG.fragment, 0, MAX)) {

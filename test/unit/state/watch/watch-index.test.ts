@@ -28,8 +28,8 @@ function isIn(watched: Uint8Array, lo: Uint8Array, end: Uint8Array): boolean {
 	return order(watched, lo) >= 0 && ((end.length === 1 && end[0] === 0) || order(watched, end) < 0);
 }
 
-test('watch: key text: order, equality and hash are those of the bytes', () => {
-	fc.assert(
+test('watch: key text: order, equality and hash are those of the bytes', async () => {
+	await fc.assert(
 		fc.property(key, key, (a, b) => {
 			const { bytes, lo, hi } = locate(b);
 			const text = keyText(a);
@@ -61,9 +61,9 @@ test('watch: keys: empty ranges are recognized', () => {
 	}
 });
 
-test('watch: index: a key matches exactly the watchers whose range contains it, across additions and removals', () => {
+test('watch: index: a key matches exactly the watchers whose range contains it, across additions and removals', async () => {
 	const step = fc.record({ key, rangeEnd, removes: fc.nat({ max: 3 }), probe: key });
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
 			const index = new WatchIndex();
 			const stream = new WatchStream(0, 1);

@@ -153,8 +153,8 @@ function visible(engine: Engine): unknown {
 	});
 }
 
-test('export: a round trip preserves every revision, and every lease with its keys', () => {
-	fc.assert(
+test('export: a round trip preserves every revision, and every lease with its keys', async () => {
+	await fc.assert(
 		fc.property(fc.array(STEP, { maxLength: 120 }), (steps) => {
 			const store = new Store();
 			for (const step of steps) {
@@ -168,8 +168,8 @@ test('export: a round trip preserves every revision, and every lease with its ke
 	);
 });
 
-test('export: the file is the same before and after the compaction sweep', () => {
-	fc.assert(
+test('export: the file is the same before and after the compaction sweep', async () => {
+	await fc.assert(
 		fc.property(fc.array(STEP, { maxLength: 120 }), (steps) => {
 			const store = new Store();
 			for (const step of steps) {

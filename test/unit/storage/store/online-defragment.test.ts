@@ -150,7 +150,7 @@ it('store: defragment: a snapshot install after the switch takes the place of th
 	assert.deepEqual([digest(store.engine), store.checkpointed], [wanted, pointAt(9)]);
 });
 
-it('engine copy: the target equals the source after any writes between the steps', () => {
+it('engine copy: the target equals the source after any writes between the steps', async () => {
 	const change = fc.record({ tree: fc.nat(TREES.length - 1), at: fc.nat(400), isPut: fc.boolean() });
 	const property = fc.property(fc.array(fc.array(change, { maxLength: 20 }), { maxLength: 30 }), (rounds) => {
 		const [source, target] = [new MemoryEngine(TREES), new MemoryEngine(TREES)];
@@ -166,5 +166,5 @@ it('engine copy: the target equals the source after any writes between the steps
 		}
 		assert.equal(digest(target), digest(source));
 	});
-	fc.assert(property, { numRuns: 100 });
+	await fc.assert(property, { numRuns: 100 });
 });

@@ -127,8 +127,8 @@ function assertSame(log: LogStore, model: Model): void {
 }
 
 for (const [name, make] of Object.entries(MEDIA)) {
-	test(`log: model: ${name}: it matches an array model immediately, after reopening, and after a crash before any write`, () => {
-		fc.assert(
+	test(`log: model: ${name}: it matches an array model immediately, after reopening, and after a crash before any write`, async () => {
+		await fc.assert(
 			fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
 				const medium = make();
 				const images: LogMedium[] = [];

@@ -93,9 +93,9 @@ test('log: reconcile: a conflict with a committed entry is fatal even with a mar
 	assert.throws(() => reconcile(log({ commit: 16, mark: [16, 4] }), store(16, 4)), { reason: 'log_lost' });
 });
 
-test('log: reconcile: a reset never drops a committed entry, and a start never lacks an applied one', () => {
+test('log: reconcile: a reset never drops a committed entry, and a start never lacks an applied one', async () => {
 	const small = fc.nat({ max: 25 });
-	fc.assert(
+	await fc.assert(
 		fc.property(small, fc.integer({ min: 10, max: 20 }), small, small, (applied, commit, markIndex, appliedTerm) => {
 			const opened = log({ commit, mark: [markIndex, appliedTerm] });
 			let result: ReturnType<typeof reconcile>;

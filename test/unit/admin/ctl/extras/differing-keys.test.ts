@@ -20,7 +20,7 @@ test('ctl: diff: exactly the keys with different revisions are reported, for any
 	const state = fc.dictionary(fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f'), fc.integer({ min: 1, max: 3 }), { noNullPrototype: true });
 	const size = fc.integer({ min: 1, max: 4 });
 	await fc.assert(
-		fc.asyncProperty(state, state, size, size, async (before, after, left, right) => {
+		fc.property(state, state, size, size, async (before, after, left, right) => {
 			const reported: string[] = [];
 			for await (const key of differingKeys(pagesOf(before, left), pagesOf(after, right))) {
 				reported.push(Buffer.from(key).toString());

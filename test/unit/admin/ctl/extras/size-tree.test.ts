@@ -46,7 +46,7 @@ test('ctl: du: an empty range has a single row with zero keys', () => {
 	assert.deepEqual(show(treeOf([], {}, '/none/')), ['/none/ 0']);
 });
 
-test("ctl: du: for any keys, a folder's count equals the total of its rows and the others", () => {
+test("ctl: du: for any keys, a folder's count equals the total of its rows and the others", async () => {
 	const key = fc.array(fc.constantFrom('a', 'b', '/', 'c'), { minLength: 1, maxLength: 12 }).map((parts) => parts.join(''));
 	const check = (row: SizeRow): void => {
 		if (row.rows.length > 0) {
@@ -55,7 +55,7 @@ test("ctl: du: for any keys, a folder's count equals the total of its rows and t
 			row.rows.forEach(check);
 		}
 	};
-	fc.assert(
+	await fc.assert(
 		fc.property(
 			fc.uniqueArray(key, { minLength: 1, maxLength: 40 }),
 			fc.integer({ min: 1, max: 4 }),

@@ -111,7 +111,7 @@ async function play(initialWindow: number, steps: readonly Step[]): Promise<void
 }
 
 test('front: http2: backpressure: every message arrives in order once the client reads again', async () => {
-	const property = fc.asyncProperty(fc.constantFrom(0, 1_000, 65_535), fc.array(step, { minLength: 20, maxLength: 60 }), play);
+	const property = fc.property(fc.constantFrom(0, 1_000, 65_535), fc.array(step, { minLength: 20, maxLength: 60 }), play);
 	// Shrinking would wait for the deadline again at every step.
 	await fc.assert(property, { seed: SEED, numRuns: RUNS, endOnFailure: true });
 });

@@ -261,7 +261,7 @@ test('h2 hostile: the engine survives arbitrary frames and releases the connecti
 		.map(({ type, flags, streamId, payload }) => frame(type, flags, streamId, payload));
 	const opened = fc.constantFrom(1, 3, 5).map((id) => frame(TYPE.headers, END_HEADERS, id, block('/echo')));
 	await fc.assert(
-		fc.asyncProperty(fc.array(fc.oneof(someFrame, opened), { maxLength: 12 }), async (frames) => {
+		fc.property(fc.array(fc.oneof(someFrame, opened), { maxLength: 12 }), async (frames) => {
 			const caller = RawCaller.open(server.port);
 			caller.send(...frames);
 			caller.socket.end();

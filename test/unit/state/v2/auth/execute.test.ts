@@ -93,13 +93,13 @@ test('v2: auth: responses contain no password hash', () => {
 	assert.equal(json, '{"user":"alice","roles":null}\n');
 });
 
-test('v2: auth: no command body causes an exception', () => {
-	fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), (body) => engine.write((view) => executeV2Auth(view, body, CONTEXT)).length > 0));
+test('v2: auth: no command body causes an exception', async () => {
+	await fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), (body) => engine.write((view) => executeV2Auth(view, body, CONTEXT)).length > 0));
 	const commands = fc.json({ maxDepth: 3 }).map((json) => Buffer.concat([Uint8Array.of(1), Buffer.from(`{"by":"","change":${json}}`)]));
-	fc.assert(fc.property(commands, (body) => engine.write((view) => executeV2Auth(view, body, CONTEXT)).length > 0));
+	await fc.assert(fc.property(commands, (body) => engine.write((view) => executeV2Auth(view, body, CONTEXT)).length > 0));
 });
 
-test('v2: auth: a user can access only keys that match one of its patterns', () => {
+test('v2: auth: a user can access only keys that match one of its patterns', async () => {
 	enable();
 	change(user('alice'), 'root');
 	const name = fc.string({ unit: fc.constantFrom('/', 'a', 'b'), maxLength: 4 });
@@ -110,7 +110,7 @@ test('v2: auth: a user can access only keys that match one of its patterns', () 
 		)
 		.map((text) => `/${text}`);
 	let made = 0;
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(pattern, { maxLength: 3 }), name, fc.boolean(), (patterns, key, recursive) => {
 			made += 1;
 			const each = `r${made}`;

@@ -110,10 +110,10 @@ test('bbolt: hostile: meta pages with impossible values are rejected', () => {
 	}
 });
 
-test('bbolt: hostile: random corruption either goes undetected or fails with snapshot_unusable', () => {
+test('bbolt: hostile: random corruption either goes undetected or fails with snapshot_unusable', async () => {
 	const sample = sampleFile();
 	const change = fc.tuple(fc.nat(sample.length - 1), fc.nat(255));
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(change, { minLength: 1, maxLength: 6 }), (changes) => {
 			const file = Buffer.from(sample);
 			for (const [at, byte] of changes) {
@@ -125,9 +125,9 @@ test('bbolt: hostile: random corruption either goes undetected or fails with sna
 	);
 });
 
-test('bbolt: hostile: a file truncated at any offset is rejected', () => {
+test('bbolt: hostile: a file truncated at any offset is rejected', async () => {
 	const sample = sampleFile();
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.nat(sample.length - 1), (size) => assert.notEqual(errorOf(sample.subarray(0, size)), '')),
 		{ numRuns: RUNS },
 	);

@@ -11,16 +11,16 @@ const user = fc.record({ name: text, password: bytes, roles: fc.array(text, { ma
 const permission = fc.record({ type: fc.nat(300), key: bytes, rangeEnd: bytes }, { noNullPrototype: true });
 const role = fc.record({ name: text, permissions: fc.array(permission, { maxLength: 3 }) }, { noNullPrototype: true });
 
-test('bbolt: auth: a user round-trips', () => {
-	fc.assert(fc.property(user, (wanted) => assert.deepEqual(decodeEtcdUser(encodeEtcdUser(wanted)), wanted)));
+test('bbolt: auth: a user round-trips', async () => {
+	await fc.assert(fc.property(user, (wanted) => assert.deepEqual(decodeEtcdUser(encodeEtcdUser(wanted)), wanted)));
 });
 
-test('bbolt: auth: a role round-trips', () => {
-	fc.assert(fc.property(role, (wanted) => assert.deepEqual(decodeEtcdRole(encodeEtcdRole(wanted)), wanted)));
+test('bbolt: auth: a role round-trips', async () => {
+	await fc.assert(fc.property(role, (wanted) => assert.deepEqual(decodeEtcdRole(encodeEtcdRole(wanted)), wanted)));
 });
 
-test('bbolt: auth: an encoded user is a valid authpb.User', () => {
-	fc.assert(
+test('bbolt: auth: an encoded user is a valid authpb.User', async () => {
+	await fc.assert(
 		fc.property(user, (wanted) => {
 			const { name, password, roles, options } = authpb.User.decode(encodeEtcdUser(wanted));
 			const read = { name: Buffer.from(name).toString(), password: Uint8Array.from(password), roles, noPassword: options?.no_password };
@@ -29,8 +29,8 @@ test('bbolt: auth: an encoded user is a valid authpb.User', () => {
 	);
 });
 
-test('bbolt: auth: decoding arbitrary bytes never throws', () => {
-	fc.assert(
+test('bbolt: auth: decoding arbitrary bytes never throws', async () => {
+	await fc.assert(
 		fc.property(fc.uint8Array({ maxLength: 40 }), (hostile) => {
 			decodeEtcdUser(hostile);
 			decodeEtcdRole(hostile);

@@ -77,7 +77,7 @@ test('bbolt: writer: out-of-order keys are rejected', () => {
 	);
 });
 
-test('bbolt: arbitrary buckets, keys and values round-trip', () => {
+test('bbolt: arbitrary buckets, keys and values round-trip', async () => {
 	const bytes = fc.uint8Array({ minLength: 1, maxLength: 40 });
 	const value = fc.oneof({ weight: 8, arbitrary: fc.uint8Array({ maxLength: 200 }) }, fc.integer({ min: 900, max: 20_000 }).map(filled));
 	const pairs = fc
@@ -86,7 +86,7 @@ test('bbolt: arbitrary buckets, keys and values round-trip', () => {
 	const buckets = fc
 		.uniqueArray(fc.tuple(fc.stringMatching(/^[a-z_]{1,12}$/), pairs), { maxLength: 12, selector: ([name]) => name })
 		.map((list) => list.sort(([a], [b]) => (a < b ? -1 : 1)));
-	fc.assert(
+	await fc.assert(
 		fc.property(buckets, (wanted) => {
 			const found = readBbolt(writeBbolt(wanted));
 			assert.deepEqual(

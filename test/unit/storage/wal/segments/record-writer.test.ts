@@ -9,13 +9,13 @@ import { batch } from '../../../../support/storage/log-fixtures.ts';
 
 const SALT = 0x12345678;
 
-test('WAL: record writer: the checksum of a record with large payloads covers all its bytes', () => {
+test('WAL: record writer: the checksum of a record with large payloads covers all its bytes', async () => {
 	const size = fc.oneof(fc.nat(100), fc.integer({ min: 65_000, max: 70_000 }));
 	const batches = fc.array(fc.record({ first: fc.maxSafeNat().map((value) => value % 2 ** 47), sizes: fc.array(size, { maxLength: 4 }) }), {
 		maxLength: 4,
 	});
 	const writer = new RecordWriter(SALT, crc32);
-	fc.assert(
+	await fc.assert(
 		fc.property(batches, fc.nat(255), (all, seed) => {
 			for (const { first, sizes } of all) {
 				const payloads = sizes.map((bytes, i) => new Uint8Array(bytes).fill(seed + i));

@@ -64,8 +64,8 @@ function withRecords(step: WalStep): WalStep {
 	return { ...step, batch: { ...step.batch, entries: { ...step.batch.entries, records } } };
 }
 
-test("WAL: steps: they survive a round trip, and include each entry's LMDB record", () => {
-	fc.assert(
+test("WAL: steps: they survive a round trip, and include each entry's LMDB record", async () => {
+	await fc.assert(
 		fc.property(anyWork, (work) => {
 			const { body, steps } = written(work);
 			assert.deepEqual(decodeSteps(body), steps.map(withRecords));
@@ -80,8 +80,8 @@ test('WAL: steps: each entry is at the offset that the writer reports', () => {
 	assert.deepEqual(body.subarray(at), encodeEntry(7 as Index, { term: 3 as Term, kind: 1, payload: one.entries.payloads[0] as Uint8Array }, crc32));
 });
 
-test('WAL: steps: decoding arbitrary bytes never throws', () => {
-	fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => decodeSteps(bytes) === null || bytes.length >= 0));
+test('WAL: steps: decoding arbitrary bytes never throws', async () => {
+	await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => decodeSteps(bytes) === null || bytes.length >= 0));
 });
 
 test('WAL: steps: a body truncated within a step decodes to null', () => {
@@ -91,8 +91,8 @@ test('WAL: steps: a body truncated within a step decodes to null', () => {
 	}
 });
 
-test('WAL: steps: decoding a body with any byte changed never throws', () => {
-	fc.assert(
+test('WAL: steps: decoding a body with any byte changed never throws', async () => {
+	await fc.assert(
 		fc.property(anyWork, fc.nat(), fc.integer({ min: 1, max: 255 }), (work, at, change) => {
 			const { body } = written(work);
 			if (body.length > 0) {
