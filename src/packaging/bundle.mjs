@@ -120,6 +120,14 @@ const nativeParts = {
 	},
 };
 
+/** OpenTelemetry's ES modules load gRPC with createRequire, which the bundler cannot follow. */
+const commonJsTracing = {
+	name: 'commonjs-tracing',
+	setup(bundle) {
+		bundle.onResolve({ filter: /^@opentelemetry\// }, ({ path, importer }) => ({ path: createRequire(importer).resolve(path) }));
+	},
+};
+
 const omittedPackages = {
 	name: 'omitted-packages',
 	setup(bundle) {
@@ -225,7 +233,7 @@ function isExternal(name) {
 }
 
 function bundleOfDaemon(folder, entryPoints, extraPlugins = []) {
-	const plugins = [...extraPlugins, otherEntries(folder), lazyPackages(folder), omittedPackages, sharedBuiltins, nativeParts];
+	const plugins = [...extraPlugins, otherEntries(folder), lazyPackages(folder), omittedPackages, sharedBuiltins, nativeParts, commonJsTracing];
 	return bundle(folder, { entryPoints, plugins, external: OUTSIDE.flatMap((name) => [name, `${name}/*`]) });
 }
 
