@@ -160,7 +160,8 @@ export async function programOf(system: string): Promise<Program> {
 		return [program];
 	}
 	const [placement = '', checkout = '.'] = name.split('@');
-	return [process.execPath, resolve(checkout, LAUNCHER), ...(placement === 'quorate' ? [] : ['--placement', placement])];
+	const node = checkout === '.' ? process.execPath : resolve(checkout, 'node_modules/.bin/node');
+	return [node, resolve(checkout, LAUNCHER), ...(placement === 'quorate' ? [] : ['--placement', placement])];
 }
 
 function tlsFlags({ cert, key, ca }: TlsFiles): readonly string[] {

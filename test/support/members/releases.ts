@@ -1,9 +1,8 @@
-/** Builds the last release from the git history with this checkout's packages, and switches the members of a cluster between releases. */
+/** Builds the last release from the git history with its own packages and Node, and switches the members of a cluster between releases. */
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, realpathSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { crc32 } from 'node:zlib';
 import { cacheFolder } from '../cache-folder.ts';
 import { makeTempDirectory } from '../cleanup.ts';
 import { etcdctl } from '../clients/etcdctl.ts';
@@ -17,24 +16,20 @@ export const LAST_RELEASE = '70a90c39';
 export type Release = typeof LAST_RELEASE | 'current';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
-const PACKAGES = realpathSync(join(ROOT, 'node_modules'));
-const NODE = join(PACKAGES, '.bin', 'node');
 const BUILD_MS = 10 * 60_000;
-/** The steps of `npm run build` that the server needs. The last step compiles the LMDB addon only if this checkout's addon has other patches. */
-const BUILD_STEPS =
-	'node src/protocol/etcdpb/proto/generate.mjs && node src/packaging/bundle.mjs && cp -R "$0/dist/lmdb" dist && node dist/src/packaging/lmdb-addon/main.js';
 
 /** Returns the command that runs a member of the release. */
 export async function releaseCommand(release: Release): Promise<Command> {
 	if (release === 'current') {
 		return quorateCommand([]);
 	}
-	return { command: NODE, args: [join(await releaseFolder(release), 'dist', 'src', 'cli', 'main.js')] };
+	const folder = await releaseFolder(release);
+	return { command: join(folder, 'node_modules', '.bin', 'node'), args: [join(folder, 'dist', 'src', 'cli', 'main.js')] };
 }
 
-/** The release is built once per checkout, in the temporary directory. */
+/** The release is built once, in the temporary directory. */
 export async function releaseFolder(release: typeof LAST_RELEASE): Promise<string> {
-	const folder = cacheFolder(`release-${release}-${crc32(PACKAGES).toString(16)}`);
+	const folder = cacheFolder(`release-${release}`);
 	if (!existsSync(folder)) {
 		await build(release, folder);
 	}
@@ -43,8 +38,7 @@ export async function releaseFolder(release: typeof LAST_RELEASE): Promise<strin
 
 async function build(commit: typeof LAST_RELEASE, folder: string): Promise<void> {
 	const work = mkdtempSync(`${folder}-`);
-	symlinkSync(PACKAGES, join(work, 'node_modules'));
-	const script = `set -e -o pipefail; PATH="$PWD/node_modules/.bin:$PATH"; git -C "$0" archive ${commit} | tar x --anchored --exclude=test --exclude=bench; ${BUILD_STEPS}`;
+	const script = `set -e -o pipefail; git -C "$0" archive ${commit} | tar x --anchored --exclude=test --exclude=bench; npm ci --no-audit --no-fund`;
 	try {
 		const { code, stdout, stderr } = await run('bash', ['-c', script, ROOT], { cwd: work, withinMs: BUILD_MS });
 		assert.equal(code, 0, `failed to build commit ${commit}, which needs the full git history and not a shallow clone:\n${stdout}${stderr}`);
