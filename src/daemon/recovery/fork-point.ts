@@ -10,7 +10,7 @@ import type { Survivor } from './survivor.ts';
  * The survivor keeps its whole log and then skips `bump` revisions, so it reuses none of those. Returns null if it abandons no history: a sole voter
  * has every write, and an empty store counts as data loss.
  */
-export function forkPointOf({ identity, writtenAt }: Survivor, { end, voterSets }: Replayed, bump = 0): RestorePoint | null {
+export function forkPointOf({ identity, writtenAt }: Survivor, { end, isEmpty, voterSets }: Replayed, bump = 0): RestorePoint | null {
 	const isSoleVoter = voterSets.flat().every((slot) => slot === identity.slot);
-	return isSoleVoter || end.revision === 1 ? null : { revision: end.revision + bump, stateAt: writtenAt?.getTime() ?? null };
+	return isSoleVoter || isEmpty ? null : { revision: end.revision + bump, stateAt: writtenAt?.getTime() ?? null };
 }

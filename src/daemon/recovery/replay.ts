@@ -14,6 +14,7 @@ import { ENTRY_KIND } from '../../raft/state.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
 import { list, membershipOf, removedIds } from '../../state/members/table.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
+import { INDEX_AT_START, readState as readV2State } from '../../state/v2/nodes.ts';
 import { openReadOnlyStore } from '../../storage/store/read-only-store.ts';
 import { openReadOnlyLog } from '../../storage/wal/files/read-only-log.ts';
 import type { LogColumns } from '../../storage/wal/log-store.ts';
@@ -33,6 +34,8 @@ export interface Replayed {
 	/** The membership at the end of the log. */
 	readonly members: readonly MemberRecord[];
 	readonly removed: readonly string[];
+	/** True if no v3 or v2 key has ever been written. */
+	readonly isEmpty: boolean;
 	/** Every set of voters in effect from `certain` onward, as slots (Raft member numbers). A majority of any set could have committed entries. */
 	readonly voterSets: readonly (readonly Slot[])[];
 }
@@ -75,7 +78,8 @@ export function replayInto(view: DraftView, { directory, walDirectory, last }: R
 		const atCertain = advance(certain, () => {});
 		const voterSets = voterSetsOf(view);
 		const atEnd = advance(last.index, () => voterSets.push(...voterSetsOf(view)));
-		return { certain: atCertain, end: atEnd, members: list(view), removed: removedIds(view), voterSets };
+		const isEmpty = atEnd.revision === 1 && readV2State(view).index === INDEX_AT_START;
+		return { certain: atCertain, end: atEnd, members: list(view), removed: removedIds(view), isEmpty, voterSets };
 	} finally {
 		opened?.close();
 	}
