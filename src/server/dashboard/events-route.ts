@@ -58,11 +58,21 @@ export function eventStreams(states: ClusterStates, worker: ApiWorker, freshness
 	const openTail = (prefix: string, after: number, response: ServerResponse, identity: Identity): KeyTail => {
 		const range = rangeOfPrefix(new Uint8Array(Buffer.from(prefix, 'base64')));
 		const login = loginOf(identity);
+		let wasPermitted = false;
 		const authorize = (): number => {
 			if (!freshness.isKnown) {
 				return CODES.auth_unknown.code;
 			}
-			return loginOf(identity) === login ? worker.reader.read((view) => checkRange(tables.of(view), identity, range)) : CODES.access_changed.code;
+			if (loginOf(identity) !== login) {
+				return CODES.access_changed.code;
+			}
+			const code = worker.reader.read((view) => {
+				const table = tables.of(view);
+				// Any change of users or roles outdates the revision in a JWT. Once the tail is open, only the loss of the permission matters.
+				return checkRange(table, wasPermitted ? { ...identity, revision: table.revision } : identity, range);
+			});
+			wasPermitted ||= code === CODES.ok.code;
+			return code;
 		};
 		const sendTail = (batch: TailBatch): boolean => send(response, Buffer.from(`event: tail\ndata: ${JSON.stringify(batch)}\n\n`));
 		const start = startAfter(after, { ...worker.reader.read(readStoreState), revision: worker.revision });

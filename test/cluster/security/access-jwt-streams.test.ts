@@ -35,6 +35,26 @@ test('jwt streams: an expired token keeps its watch across a change of roles, bu
 	assert.match((await stream.next()).cancel_reason, /invalid auth token/);
 });
 
+test("jwt streams: the dashboard's tail outlasts a change of another role", async (t) => {
+	const member = await startMember({ flags: flagsOf('1h') });
+	const client = new AuthClient(member.clientUrl);
+	t.after(() => Promise.all([client.close(), member.kill()]));
+	await client.enable('password');
+	const token = await client.login('root', 'password');
+	const { body } = await fetch(`${member.clientUrl}/dashboard/events?tail=${encodeURIComponent(btoa('k'))}`, { headers: { authorization: token } });
+	await client.change('RoleAdd', pb.AuthRoleAddRequest.encode({ name: 'other' }).finish(), token);
+	await client.put('key-after', await client.login('root', 'password'));
+	let text = '';
+	const hasKey = () => text.includes(btoa('key-after'));
+	for await (const chunk of body.pipeThrough(new TextDecoderStream())) {
+		text += chunk;
+		if (hasKey()) {
+			break;
+		}
+	}
+	assert.ok(hasKey(), text.slice(-500));
+});
+
 test('jwt streams: an expired token renews no lease', async (t) => {
 	const member = await startMember({ flags: flagsOf('5s') });
 	const client = new AuthClient(member.clientUrl);
