@@ -1,5 +1,6 @@
 /** Follows the ledger's keys as a Kubernetes informer does: it resumes after its last revision, and lists again only after a compaction. */
 import assert from 'node:assert/strict';
+import { checkServerIdentity } from 'node:tls';
 import { Client, credentials } from '@grpc/grpc-js';
 import type { ClientTls } from '../../support/clients/client-tls.ts';
 import type { KvClient } from '../../support/clients/kv-client.ts';
@@ -26,8 +27,12 @@ export class Watcher {
 			this.#seen = new Set(kvs.map(({ key }) => key));
 			this.revision = revision;
 		}
-		const security = tls === null ? credentials.createInsecure() : credentials.createSsl(tls.ca, tls.key, tls.cert);
-		const channel = new Client(new URL(client.endpoint).host, security, { 'grpc.use_local_subchannel_pool': 1, 'grpc.enable_http_proxy': 0 });
+		const { host, hostname } = new URL(client.endpoint);
+		// grpc-js would send the IP address as the server's name, which Node refuses.
+		const verifyOptions = { checkServerIdentity: (_, certificate) => checkServerIdentity(hostname, certificate) };
+		const security = tls === null ? credentials.createInsecure() : credentials.createSsl(tls.ca, tls.key, tls.cert, verifyOptions);
+		const options = { 'grpc.use_local_subchannel_pool': 1, 'grpc.enable_http_proxy': 0, 'grpc.ssl_target_name_override': 'member' };
+		const channel = new Client(host, security, options);
 		const stream = new WatchStreamClient(channel);
 		this.#stream = stream;
 		this.endpoint = client.endpoint;
