@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { ETCD_COMMANDS } from './drop-in.ts';
 import { copyManual } from './manual.ts';
 import type { Architecture, PackageOptions } from './program.ts';
-import { compress, makeTar } from './tools.ts';
+import { makeTar, run } from './tools.ts';
 
 /** glibc's dynamic loader for each architecture. The start script checks for it, because the shell would only report Node as "not found". */
 const LOADERS: Readonly<Record<Architecture, string>> = { x64: '/lib64/ld-linux-x86-64.so.2', arm64: '/lib/ld-linux-aarch64.so.1' };
@@ -40,7 +40,8 @@ export function buildArchive({ release, architecture, program, checkout, work, o
 	copyFileSync(join(checkout, 'config', 'default.yml'), join(directory, 'quorate.yml'));
 	const file = join(output, `${name}.tar`);
 	makeTar({ directory: work, file, seconds: release.seconds });
-	compress(file);
+	// This is faster than gzip, and 2% smaller, which keeps the archive below 60 MB.
+	run('libdeflate-gzip', ['-9', file]);
 }
 
 function writeScript(file: string, text: string): void {

@@ -7,7 +7,9 @@ import type { Architecture } from './program.ts';
 
 interface Tool {
 	readonly program: string;
-	/** What the output of `PROGRAM --version` must match. */
+	/** Prints the version. The default is --version. */
+	readonly flag?: string;
+	/** What the printed version must match. */
 	readonly version: RegExp;
 	readonly description: string;
 	/** The kind of package that needs the tool, or null for all kinds. */
@@ -23,6 +25,7 @@ const TOOLS: readonly Tool[] = [
 	{ program: 'tar', version: /GNU tar/, description: 'GNU tar', kind: null },
 	{ program: 'cp', version: /coreutils/, description: 'GNU coreutils', kind: null },
 	{ program: 'gzip', version: /gzip/, description: 'gzip', kind: null },
+	{ program: 'libdeflate-gzip', flag: '-V', version: /gzip/, description: 'libdeflate-tools', kind: 'archive' },
 	{ program: 'npm', version: /^\d\d+\./, description: 'npm 10 or later', kind: null },
 	{ program: 'dpkg-deb', version: /dpkg-deb/, description: 'dpkg-deb', kind: 'deb' },
 	{ program: 'dpkg-deb', version: /dpkg-deb/, description: 'dpkg-deb', kind: 'image' },
@@ -34,7 +37,7 @@ export function checkPrerequisites(root: string, kinds: readonly string[], archi
 	const compilers = architectures.map(compilersFor).map(({ cxx }): Tool => ({ program: cxx, version: /g\+\+/, description: cxx, kind: null }));
 	const missing = [...TOOLS, ...compilers]
 		.filter(({ kind }) => kind === null || kinds.includes(kind))
-		.filter(({ program, version }) => !version.test(spawnSync(program, ['--version'], { encoding: 'utf8' }).stdout ?? ''))
+		.filter(({ program, flag = '--version', version }) => !version.test(spawnSync(program, [flag], { encoding: 'utf8' }).stdout ?? ''))
 		.map(({ description }) => description);
 	if (missing.length > 0) {
 		throw new Error(`the build needs ${[...new Set(missing)].join(', ')}`);

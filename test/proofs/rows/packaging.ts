@@ -3,6 +3,7 @@
 import type { ProveGroup } from './row.ts';
 
 const CROSS_COMPILER = { program: 'aarch64-linux-gnu-g++', arguments: ['--version'], package: 'g++-aarch64-linux-gnu' };
+const LIBDEFLATE = { program: 'libdeflate-gzip', arguments: ['-V'], package: 'libdeflate-tools' };
 
 export const PACKAGING: ProveGroup = {
 	proves: 'the packages and the Helm chart install and run',
@@ -12,14 +13,18 @@ export const PACKAGING: ProveGroup = {
 				'the output of npm run package: the archive runs without Node; three members from the image form a cluster as configured in compose.yml and in the StatefulSet; the Debian package passes lintian, and is installed, upgraded and purged beside etcd; two builds are identical',
 			files: ['test/packages/*.test.ts'],
 			environment: {},
-			programs: [CROSS_COMPILER, ...['lintian', 'mmdebstrap'].map((program) => ({ program, arguments: ['--version'], package: program }))],
+			programs: [
+				CROSS_COMPILER,
+				LIBDEFLATE,
+				...['lintian', 'mmdebstrap'].map((program) => ({ program, arguments: ['--version'], package: program })),
+			],
 			release: { minutes: 16.6 },
 		},
 		arm64: {
 			shows: 'the arm64 archive and npm tarball run under QEMU with the patched addon, and lose no write when killed under load',
 			files: ['test/proofs/arm64.test.ts'],
 			environment: {},
-			programs: [{ program: 'qemu-aarch64', arguments: ['--version'], package: 'qemu-user' }, CROSS_COMPILER],
+			programs: [{ program: 'qemu-aarch64', arguments: ['--version'], package: 'qemu-user' }, CROSS_COMPILER, LIBDEFLATE],
 			release: { minutes: 6.8, isOptional: true },
 		},
 		'npm-install': {
