@@ -97,19 +97,14 @@ export class JsonTransport implements Transport {
 		this.#hedging.close();
 	}
 
-	/** Fails over from a silent member once another has responded first. */
+	/** A hedge that wins does not change the endpoint in use. The first attempt does, once it fails. */
 	async #renew(request: unknown, options: TransportOptions): Promise<unknown> {
-		const at = this.#at;
-		const { response, spare } = await this.#hedging.race({
-			at,
+		const { response } = await this.#hedging.race({
+			at: this.#at,
 			first: this.#send(PATHS['Lease/LeaseKeepAlive'], request, options),
 			timeoutMs: options.timeoutMs,
 			resend: (other, timeoutMs) => other.#renew(request, { ...options, timeoutMs }),
 		});
-		if (spare !== null && at === this.#at) {
-			this.#at = this.#endpoints.indexOf(spare.#endpoints[spare.#at] ?? '');
-			this.#reached = null;
-		}
 		return response;
 	}
 
@@ -188,10 +183,7 @@ export class JsonTransport implements Transport {
 			} catch {
 				// Browsers do not reveal why a request failed, so just try the next endpoint.
 			}
-			// A hedged renewal may have moved to another endpoint during the probe.
-			if (endpoint === this.#endpoints[this.#at]) {
-				this.#at = (this.#at + 1) % this.#endpoints.length;
-			}
+			this.#at = (this.#at + 1) % this.#endpoints.length;
 		}
 		const endpoints = this.#endpoints.join(', ');
 		throw new RpcError(GRPC.unavailable, `${endpoints}: unreachable, or --cors does not allow this page's origin`, 'unsent');
