@@ -4,7 +4,7 @@
  */
 import type { Readable } from 'node:stream';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
-import { Agent, buildConnector, type Dispatcher, Dispatcher1Wrapper, interceptors, ProxyAgent } from 'undici';
+import { Agent, buildConnector, type Dispatcher, interceptors, ProxyAgent } from 'undici';
 import { enableKeepAlive } from '../tcp-options.ts';
 import type { TrustAnchors } from '../trust/anchors.ts';
 import { anchorsOf, useAnchors, withDialDefaults } from '../trust/dial.ts';
@@ -119,10 +119,13 @@ export async function sendRequest(url: URL, request: HttpOptions & HttpRequest):
 	}
 }
 
-/** Returns the options that make Node's `fetch` use a proxy. Requests that share these options also share their connections. */
-export function proxyFetchOptions(proxy: URL): RequestInit {
-	// Node's fetch comes from an older undici, whose interface to the dispatcher the wrapper translates.
-	return { dispatcher: new Dispatcher1Wrapper(new ProxyAgent({ uri: proxy.href })) } as unknown as RequestInit;
+/**
+ * Returns the options that make Node's `fetch` use HTTP/1.1, and the proxy if there is one. Over HTTP/2, it takes a body that was cut off without an
+ * error code for complete. Requests that share these options also share their connections.
+ */
+export function fetchOptions(proxy: URL | null): RequestInit {
+	const dispatcher = proxy === null ? new Agent({ allowH2: false }) : new ProxyAgent({ uri: proxy.href, allowH2: false });
+	return { dispatcher } as unknown as RequestInit;
 }
 
 export async function readPage({ status, body }: HttpResponse, limit: SizeLimit): Promise<Page> {

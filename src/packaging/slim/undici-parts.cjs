@@ -9,7 +9,6 @@ Object.assign(Dispatcher.prototype, require('undici/lib/api'));
 
 exports.Agent = require('undici/lib/dispatcher/agent');
 exports.Client = require('undici/lib/dispatcher/client');
-exports.Dispatcher1Wrapper = require('undici/lib/dispatcher/dispatcher1-wrapper');
 exports.Pool = require('undici/lib/dispatcher/pool');
 exports.ProxyAgent = require('undici/lib/dispatcher/proxy-agent');
 exports.buildConnector = require('undici/lib/core/connect');
