@@ -3,12 +3,10 @@
 import { reasonOf } from '../base/reason.ts';
 import { endProcess } from '../daemon/fatal-exit.ts';
 import { findNode } from '../runtime/process/pinned-node.ts';
-import { reexec } from './reexec.ts';
+import { ownArguments, reexec } from './reexec.ts';
 
 const node = findNode();
 if (!node.ok) {
 	endProcess('bad_config', node.problem);
 }
-reexec({ node: node.path, script: process.argv[1] ?? '', argv: process.argv.slice(2) }).catch((error: unknown) =>
-	endProcess('bad_config', `cannot start ${node.path}: ${reasonOf(error)}`),
-);
+reexec(node.path, ownArguments()).catch((error: unknown) => endProcess('bad_config', `cannot start ${node.path}: ${reasonOf(error)}`));

@@ -1,6 +1,9 @@
 /** Starts a member and ctl with other versions of Node than the pinned one. */
 import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import { makeTempDirectory } from '../support/cleanup.ts';
 import { startMember } from '../support/members/member.ts';
 import { installNode } from '../support/processes/node-versions.ts';
 import { run } from '../support/processes/run.ts';
@@ -18,3 +21,19 @@ for (const [version, expected] of Object.entries({ '20.20.2': PINNED, '24.24.0':
 		assert.equal(stdout, 'locked\n', stderr);
 	});
 }
+
+test('other Node: ctl keeps bytes that are not UTF-8, and inherited descriptors, across the switch', async (t) => {
+	const member = await startMember();
+	t.after(() => member.kill());
+	const script = `ctl="$0 ${LAUNCHER} ctl --endpoints=${member.clientUrl}"; $ctl put $'k\\xff' $'\\xfe' >&2; $ctl get k --prefix --hex
+		$0 ${LAUNCHER} config check --config-file /dev/fd/3 3<<< 'name: inherited' | grep -c '^name: "inherited"'`;
+	const { stdout, stderr } = await run('bash', ['-c', script, installNode('20.20.2')]);
+	assert.equal(stdout, '\\x6b\\xff\n\\xfe\n1\n', stderr);
+});
+
+test('other Node: without the pinned binary, the launcher names the version that it requires', async () => {
+	const folder = makeTempDirectory('unpinned');
+	cpSync('dist/src/cli', join(folder, 'dist/src/cli'), { recursive: true });
+	const { stderr } = await run(installNode('20.20.2'), [join(folder, LAUNCHER), '--version']);
+	assert.match(stderr, /requires Node 26 or later, but this is 20\.20\.2, and the npm package .* is not installed/);
+});

@@ -1,6 +1,6 @@
 /**
  * Makes standard error and standard output non-blocking, so that a write to a full pipe or terminal fails instead of blocking the thread. This file
- * also provides writeFatal, which may block briefly to write the process's last message.
+ * also provides writeFatal, which may block briefly to write the process's last message. It must also run on old Node versions.
  */
 import { constants, fstatSync, openSync, writeSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
@@ -20,7 +20,9 @@ const sleeper = new Int32Array(new SharedArrayBuffer(4));
  * Returns a non-blocking equivalent of the descriptor. The first call must come from the main thread, as workers cannot make a socket non-blocking.
  */
 export function unblocked(descriptor: number): number {
-	return opened.getOrInsertComputed(descriptor, () => open(descriptor));
+	const result = opened.get(descriptor) ?? open(descriptor);
+	opened.set(descriptor, result);
+	return result;
 }
 
 /** Writes the whole text to standard error. Gives up after a short timeout if the reader is not accepting data. */

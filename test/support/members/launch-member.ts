@@ -4,4 +4,4 @@
 import { reexec } from '../../../src/cli/reexec.ts';
 
 const [script = '', ...argv] = process.argv.slice(2);
-await reexec({ node: process.execPath, script, argv });
+await reexec(process.execPath, [...process.execArgv, script, ...argv]);

@@ -51,7 +51,7 @@ test('cli: launcher: on an old Node, the member keeps the process ID, so that SI
 });
 
 test('cli: launcher: a Node binary that cannot be started is reported', async () => {
-	await assert.rejects(reexec({ node: join(makeTempDirectory('pinned'), 'node'), script: '', argv: [] }), /^Error: execv failed with ENOENT$/);
+	await assert.rejects(reexec(join(makeTempDirectory('pinned'), 'node'), []), /^Error: execv failed with ENOENT$/);
 });
 
 test('cli: launcher: a signal reaches the member, and the resulting exit code comes back', { timeout: 30_000 }, async (t) => {
