@@ -12,8 +12,11 @@ import { run } from '../../support/processes/run.ts';
 
 /** If a debugger does open, it must not take a fixed port. */
 process.env['NODE_OPTIONS'] = '--inspect-port=0';
-/** Makes the launcher, but not the member, report a Node version on which it switches to the pinned binary. */
-const OLD_NODE = `data:text/javascript,if (process.argv[1].includes('launcher.')) Object.defineProperty(process.versions, 'node', { value: '20.0.0' })`;
+/** Makes the launcher report a Node version on which it switches to the pinned binary, but only before that switch. */
+const OLD_NODE = `data:text/javascript,if (!process.env.HAS_SWITCHED) {
+	process.env.HAS_SWITCHED = 'true';
+	Object.defineProperty(process.versions, 'node', { value: '20.0.0' });
+}`;
 /** Runs a command on a terminal, closes the terminal at the first output, and prints how the command ended. */
 const CLOSE_TERMINAL = `
 import os, pty, sys
