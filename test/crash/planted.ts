@@ -30,7 +30,7 @@ const BUGS = {
 		],
 	},
 	/** A blocked write reuses a segment that is not fully migrated. */
-	early_reuse: { file: WAL, edits: [{ find: 'this.#migrateSlice(MIGRATED_WHEN_BLOCKED);', replace: 'ring.release();' }] },
+	early_reuse: { file: WAL, edits: [{ find: 'this.#migrateSlice(BLOCKED_SLICE);', replace: 'ring.release();' }] },
 	/** The last record found at startup is not rewritten and fsynced. */
 	no_tail_resync: { file: WAL, edits: [{ find: 'this.#resyncTail(found.tail);', replace: '' }] },
 	/** The first write after a restart does not read the earlier records of its block, and overwrites them. */
