@@ -112,7 +112,7 @@ func advice(client *clientv3.Client, count int) {
 			failed("match", fmt.Errorf("not recognized: %v", err))
 		}
 		details := append(status.Convert(err).Details(), nil)
-		if found, _ := details[0].(*errdetails.LocalizedMessage); !strings.HasPrefix(found.GetMessage(), "3.6: must be") {
+		if found, _ := details[0].(*errdetails.LocalizedMessage); !strings.HasPrefix(found.GetMessage(), "3.6: no version is a valid target") {
 			failed("details", fmt.Errorf("no advice: %v", details))
 		}
 	}
