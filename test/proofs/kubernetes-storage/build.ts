@@ -51,7 +51,7 @@ async function copyModule(work: string): Promise<void> {
 	const testServer = join(work, 'apiserver/pkg/storage/etcd3/testserver');
 	const parts = readFileSync(join(testServer, 'test_server.go'), 'utf8').split(EMBEDDED_START);
 	assert.equal(parts.length, 2, `test_server.go of ${MODULE} must call ${EMBEDDED_START} exactly once`);
-	writeFileSync(join(testServer, 'test_server.go'), parts.join(EXTERNAL_START));
+	writeFileSync(join(testServer, 'test_server.go'), parts.join(EXTERNAL_START).replace('*embed.Etcd', '*externalServer'));
 	copyFileSync(join(import.meta.dirname, 'external_server.go'), join(testServer, 'external_server.go'));
 }
 

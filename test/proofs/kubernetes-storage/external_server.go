@@ -18,7 +18,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"syscall"
-	"testing"
 	"time"
 
 	"go.etcd.io/etcd/server/v3/embed"
@@ -50,7 +49,7 @@ type serverRecord struct {
 type externalServer struct {
 	Server *externalServer
 
-	t         testing.TB
+	t         T
 	records   string
 	clientURL string
 	client    *http.Client
@@ -61,7 +60,7 @@ type externalServer struct {
 
 var portsUsed atomic.Int32
 
-func startExternal(t testing.TB, cfg *embed.Config) (*externalServer, error) {
+func startExternal(t T, cfg *embed.Config) (*externalServer, error) {
 	var given settings
 	if err := json.Unmarshal([]byte(os.Getenv("STORAGE_SERVER")), &given); err != nil {
 		return nil, fmt.Errorf("STORAGE_SERVER: %w", err)

@@ -18,11 +18,11 @@ isolateWithDns();
 const SYSCTL = '/proc/sys/net/ipv4/tcp_rto_min_us';
 /** A member dials two streams to each of two peers, and accepts as many. */
 const STREAMS = 8;
-/** Prints the options of each connected TCP socket of a process. System call 438 is pidfd_getfd. */
+/** Prints the options of each connected TCP socket of a process. The system calls are pidfd_open, which some builds of Python lack, and pidfd_getfd. */
 const PRINT_OPTIONS = `
 import ctypes, os, sys
 from socket import *
-process = os.pidfd_open(int(sys.argv[1]))
+process = ctypes.CDLL(None).syscall(434, int(sys.argv[1]), 0)
 for fd in os.listdir(f'/proc/{sys.argv[1]}/fd'):
     try:
         s = socket(fileno=ctypes.CDLL(None).syscall(438, process, int(fd), 0))
