@@ -24,9 +24,9 @@ interface StoragePackage {
 
 const PACKAGES: readonly StoragePackage[] = [
 	// Only the TLS test of this package sends a request to its server, also on etcd.
-	{ name: 'storagebackend/factory', servers: 5, passedMin: 15, requestsMin: 1 },
-	{ name: 'etcd3', servers: 101, passedMin: 400, requestsMin: 1000 },
-	{ name: 'cacher', servers: 63, passedMin: 380, requestsMin: 1000 },
+	{ name: 'storagebackend/factory', servers: 10, passedMin: 15, requestsMin: 1 },
+	{ name: 'etcd3', servers: 123, passedMin: 400, requestsMin: 1000 },
+	{ name: 'cacher', servers: 67, passedMin: 380, requestsMin: 1000 },
 ];
 const TEST_PLACEMENT = process.env['TEST_PLACEMENT'];
 
