@@ -32,7 +32,8 @@ export const procedure = {
 			const [advice] = await operator.until('doctor to advise the update', async () =>
 				/quorate ctl member update [^"]+/.exec(JSON.stringify(await diagnose(drill))),
 			);
-			await operator.perform(advice, { alreadyDone });
+			// While no peer has heard from the new address, doctor leaves it to the operator.
+			await operator.perform(advice.replace('=URL', `=${moved.peerUrl}`), { alreadyDone });
 		}
 	},
 };
