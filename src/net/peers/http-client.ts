@@ -50,8 +50,8 @@ const BAD_GATEWAY = 502;
 /** Long enough for a refusal that names two restored states. */
 const REASON_CHARACTERS_MAX = 600;
 const RESPONSE_BYTES_MAX = 256 * 1024;
-/** ConnectionPool's limits on the number of peers and on the connections per peer. */
-const POOLED_ORIGINS_MAX = 16;
+/** ConnectionPool's limits on the number of pools, which is enough for 16 peers with four timeouts each, and on the connections per pool. */
+const POOLS_MAX = 64;
 const POOLED_CONNECTIONS = 2 * LEASE_BATCHES_MAX;
 /** Try a host's next address after this fraction of the connect timeout. Node's default of 250 ms can be shorter than an intercontinental RTT. */
 const ADDRESS_SHARE = 1 / 3;
@@ -167,10 +167,11 @@ export class ConnectionPool {
 		this.#pools.clear();
 	}
 
+	/** A pool's timeouts, including the one for connecting, are fixed when it is created. Each timeout therefore needs its own pool. */
 	#pool(request: PeerRequest): Pool {
 		const { origin } = endpointOf(request.url);
-		return this.#pools.getOrInsertComputed(request.url, () => {
-			if (this.#pools.size >= POOLED_ORIGINS_MAX) {
+		return this.#pools.getOrInsertComputed(`${request.timeoutMilliseconds} ${request.url}`, () => {
+			if (this.#pools.size >= POOLS_MAX) {
 				this.close();
 			}
 			return new Pool(origin, { ...clientOptions(request), connections: POOLED_CONNECTIONS });

@@ -11,6 +11,8 @@ import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 
 const REQUESTS = 50;
 const DIAL_MILLISECONDS = 6_000;
+/** Longer than the resolution of undici's timers, which is about a second. */
+const SLOW_RESPONSE_MILLISECONDS = 2_000;
 /** Node's default timeout for each address but the last. */
 const DEFAULT_ATTEMPT_MILLISECONDS = 250;
 
@@ -35,6 +37,22 @@ test('peer connections: sequential requests reuse the pooled connections', async
 	pool.close();
 	await listener.close();
 	assert.ok(sockets.size <= 2, `${sockets.size} connections for ${REQUESTS} requests`);
+});
+
+test('peer connections: a pooled request has its own timeout, not that of an earlier request', async (t) => {
+	const options = { listenUrls: ['http://127.0.0.1:0'], timing: peerTiming(100), tls: null, logger: SILENT };
+	const listener = await listenPeers(options, {
+		handle: (request, response) => void setTimeout(() => response.end('yes'), request.url === '/slow' ? SLOW_RESPONSE_MILLISECONDS : 0),
+		handleUpgrade: null,
+	});
+	const pool = new ConnectionPool();
+	t.after(() => {
+		pool.close();
+		return listener.close();
+	});
+	const request = requestOf(listener.urls[0]);
+	await pool.post({ ...request, timeoutMilliseconds: 100 }, '?');
+	assert.equal((await pool.post({ ...request, path: '/slow', timeoutMilliseconds: 60_000 }, '?')).ok, true);
 });
 
 for (const [scheme, library] of [
