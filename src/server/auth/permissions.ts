@@ -100,10 +100,10 @@ export function permissionOf(path: RpcPath): Permission | null {
 	}
 }
 
-/** Returns null for a method that reveals no keys, and stays open while only v2 auth is enabled. */
+/** Returns null for a method that reveals no keys and stores nothing, and therefore stays open while only v2 auth is enabled. */
 export function exposureOf(path: RpcPath): Exposure | null {
 	const { rule } = RPCS[path];
-	if (rule === 'open' || rule === 'authenticated') {
+	if (rule === 'open' || (rule === 'authenticated' && path !== '/etcdserverpb.Lease/LeaseGrant')) {
 		return null;
 	}
 	return path === '/etcdserverpb.Maintenance/Snapshot' || path.startsWith('/etcdserverpb.Auth/') ? 'v2' : 'v3';

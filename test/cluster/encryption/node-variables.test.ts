@@ -72,7 +72,7 @@ const WITHOUT_CA: Readonly<Record<string, Dialer>> = {
 		),
 	tracing: async (url, env, t) => {
 		const flags = { 'enable-distributed-tracing': 'true', 'distributed-tracing-address': url, 'distributed-tracing-sampling-rate': '1000000' };
-		await (await memberWith(t, { ...env, OTEL_BSP_SCHEDULE_DELAY: '10' }, flags)).client.put('a', '1');
+		await (await memberWith(t, env, flags)).client.put('a', '1');
 	},
 };
 

@@ -20,7 +20,15 @@ import { type Child, startProgram } from '../../support/processes/child-process.
 const KEY = JSON.stringify({ key: btoa('k') });
 /** The routes that also stay closed with --enable-v2, because they lead to v2 keys and password hashes. */
 const V2_DATA = [['POST /v3/maintenance/snapshot', '{}'], ['POST /v3/auth/user/list', '{}'], ['GET /backups/list']];
-const KEYS = [['GET /v2/keys/'], ['GET /new'], ['POST /v3/kv/range', KEY], ['POST /v3/kv/put', KEY], ['GET /dashboard/keys'], ['GET /debug/slow']];
+const KEYS = [
+	['GET /v2/keys/'],
+	['GET /new'],
+	['POST /v3/kv/range', KEY],
+	['POST /v3/kv/put', KEY],
+	['POST /v3/lease/grant', '{"TTL":60}'],
+	['GET /dashboard/keys'],
+	['GET /debug/slow'],
+];
 const PROBES = [['GET /health'], ['GET /metrics'], ['GET /v2/members'], ['POST /v3/maintenance/status', '{}']];
 const AUDIT_LOG = join(makeTempDirectory('audit'), 'log');
 
