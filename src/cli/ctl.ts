@@ -1,9 +1,9 @@
 /** The process entry point of `quorate ctl`. */
-import { readFileSync } from 'node:fs';
 import { type ProcessIo, runCtl } from '../admin/ctl/main.ts';
 import { rawText } from '../admin/ctl/raw-text.ts';
 import { ignoreTlsVariable } from '../runtime/process/tls-variable.ts';
 import { hidePasswords } from './process-title.ts';
+import { bytesOfArguments } from './raw-arguments.ts';
 
 /** The exit code that a shell reports for SIGPIPE. */
 const PIPE_CLOSED = 141;
@@ -13,17 +13,7 @@ const LINGER_MILLISECONDS = 200;
 /** The index of the first argument, for `quorate ctl doctor`, `etcdctl doctor` and the shorthand `quorate doctor`. */
 const ARGS_START = process.argv[2] === 'ctl' || process.argv[2] === 'etcdctl' ? 3 : 2;
 
-/** Node replaces invalid UTF-8 in arguments, which would silently change a key. On Linux, the original bytes are read from /proc. */
-function rawArguments(): readonly string[] {
-	const args = process.argv.slice(ARGS_START);
-	if (!args.some((arg) => arg.includes('\ufffd')) || process.platform !== 'linux') {
-		return args;
-	}
-	const all = readFileSync('/proc/self/cmdline').toString('latin1').split('\0').slice(0, -1);
-	return all.slice(-args.length).map((arg) => rawText(Buffer.from(arg, 'latin1')));
-}
-
-const argv = rawArguments();
+const argv = bytesOfArguments(process.argv.slice(ARGS_START)).map(rawText);
 hidePasswords();
 /** The programs that `lock` and `watch` run for the user get the original environment. */
 const io: ProcessIo = Object.create(process, { env: { value: { ...process.env } } });

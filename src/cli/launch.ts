@@ -3,10 +3,12 @@
 import { reasonOf } from '../base/reason.ts';
 import { endProcess } from '../daemon/fatal-exit.ts';
 import { findNode } from '../runtime/process/pinned-node.ts';
-import { ownArguments, reexec } from './reexec.ts';
+import { bytesOfArguments } from './raw-arguments.ts';
+import { reexec } from './reexec.ts';
 
 const node = findNode();
 if (!node.ok) {
 	endProcess('bad_config', node.problem);
 }
-reexec(node.path, ownArguments()).catch((error: unknown) => endProcess('bad_config', `cannot start ${node.path}: ${reasonOf(error)}`));
+const args = bytesOfArguments([...process.execArgv, ...process.argv.slice(1)]);
+reexec(node.path, args).catch((error: unknown) => endProcess('bad_config', `cannot start ${node.path}: ${reasonOf(error)}`));

@@ -2,13 +2,12 @@
  * Replaces this process with another Node binary. The process keeps its ID, so signals, systemd and container runtimes reach the member itself. A
  * parent process could not forward SIGSTOP. This file must also run on old Node versions, which lack `process.execve`, so it calls the C library.
  */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readlinkSync } from 'node:fs';
 import { getSystemErrorName } from 'node:util';
 import { orNull } from '../base/reason.ts';
 import { loadLibc } from '../storage/fs/libc.ts';
 
 const STANDARD_DESCRIPTORS = [0, 1, 2];
-const IS_LINUX = process.platform === 'linux';
 
 /** Passes on this process's environment. `args` follow the binary's name. Rejects if the binary cannot be started, and otherwise never returns. */
 export async function reexec(node: string, args: readonly (string | Uint8Array)[]): Promise<never> {
@@ -30,18 +29,9 @@ export async function reexec(node: string, args: readonly (string | Uint8Array)[
 	throw failure('execv');
 }
 
-/** Returns Node's options, the script and its arguments. On Linux they are bytes, because Node replaces invalid UTF-8, which would change a key. */
-export function ownArguments(): readonly (string | Uint8Array)[] {
-	if (!IS_LINUX) {
-		return [...process.execArgv, ...process.argv.slice(1)];
-	}
-	const args = readFileSync('/proc/self/cmdline', 'latin1').split('\0').slice(1, -1);
-	return args.map((arg) => Buffer.from(arg, 'latin1'));
-}
-
 /** An option can name a descriptor, as in /dev/fd/3. Node's own few pipes cannot be told from inherited ones, and also stay open. */
 function inheritedDescriptors(): readonly number[] {
-	if (!IS_LINUX) {
+	if (process.platform !== 'linux') {
 		return STANDARD_DESCRIPTORS;
 	}
 	const isKept = (name: string): boolean => orNull(() => readlinkSync(`/proc/self/fd/${name}`))?.startsWith('anon_inode:') === false;

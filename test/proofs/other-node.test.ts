@@ -37,3 +37,17 @@ test('other Node: without the pinned binary, the launcher names the version that
 	const { stderr } = await run(installNode('20.20.2'), [join(folder, LAUNCHER), '--version']);
 	assert.match(stderr, /requires Node 26 or later, but this is 20\.20\.2, and the npm package .* is not installed/);
 });
+
+for (const version of ['20.20.2', '26.10.0']) {
+	test(`other Node: ctl runs on ${version} after the process title has been set`, async (t) => {
+		const member = await startMember();
+		t.after(() => member.kill());
+		const { stdout, stderr } = await run(installNode(version), ['--title=q', LAUNCHER, 'ctl', `--endpoints=${member.clientUrl}`, 'put', 'k', 'v']);
+		assert.equal(stdout, 'OK\n', stderr);
+	});
+
+	test(`other Node: ctl refuses a key on ${version} if the process title has overwritten its bytes`, async () => {
+		const { code, stderr } = await run('bash', ['-c', `$0 --title=q ${LAUNCHER} ctl put $'k\\xff' v`, installNode(version)]);
+		assert.deepEqual([code, /not valid UTF-8.*process title/.test(stderr)], [1, true], stderr);
+	});
+}
