@@ -18,7 +18,7 @@ export interface TlsOptions {
 	readonly cert?: string | Uint8Array;
 	readonly key?: string | Uint8Array;
 	readonly passphrase?: string;
-	/** The host name that the members' certificates must match. Default: the endpoint's host. */
+	/** The host name or IP address that the members' certificates must match. Default: the endpoint's host. */
 	readonly servername?: string;
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Readable } from 'node:stream';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
-import { Agent, buildConnector, type Dispatcher, interceptors, ProxyAgent } from 'undici';
+import { Agent, buildConnector, type Dispatcher, interceptors, Pool, ProxyAgent } from 'undici';
 import { enableKeepAlive } from '../tcp-options.ts';
 import type { TrustAnchors } from '../trust/anchors.ts';
 import { anchorsOf, useAnchors, withDialDefaults } from '../trust/dial.ts';
@@ -59,7 +59,7 @@ export class HttpClient {
 		const options = { allowH2: false, connections: 1, connectTimeout: timeoutMs, keepAliveTimeout: KEEP_ALIVE_MILLISECONDS };
 		const direct = makeConnector({ ...connect, timeout: timeoutMs, anchors: url.protocol === 'https:' ? anchorsOf(tls) : null });
 		// Like curl, send http requests to the proxy without a CONNECT tunnel. https requests are always tunneled.
-		const agent = proxy === '' ? new Agent({ ...options, connect: direct }) : new ProxyAgent({ uri: proxy, proxyTunnel: false, requestTls: connect });
+		const agent = proxy === '' ? new Agent({ ...options, connect: direct }) : makeProxyAgent({ uri: proxy, proxyTunnel: false, requestTls: connect });
 		this.#url = url;
 		this.#timeoutMs = timeoutMs;
 		this.#dispatcher = redirectsMax === 0 ? agent : agent.compose(interceptors.redirect({ maxRedirections: redirectsMax }));
@@ -106,6 +106,18 @@ export function makeConnector({
 	};
 }
 
+/**
+ * undici passes the proxy's host as the TLS server name, which Node refuses if it is an IP address. Without a given name, undici's connector takes the
+ * host only if that is a name.
+ */
+function makeProxyAgent(options: ProxyAgent.Options): ProxyAgent {
+	const factory = (origin: string | URL, poolOptions: object): Pool => {
+		const { connect } = poolOptions as { readonly connect: buildConnector.connector };
+		return new Pool(origin, { ...poolOptions, connect: (target, done) => connect({ ...target, servername: '' }, done) });
+	};
+	return new ProxyAgent({ ...options, factory, clientFactory: factory });
+}
+
 /** Sends one request on a new connection, which is closed together with the response's body. */
 export async function sendRequest(url: URL, request: HttpOptions & HttpRequest): Promise<HttpResponse> {
 	const client = new HttpClient(url, request);
@@ -124,7 +136,7 @@ export async function sendRequest(url: URL, request: HttpOptions & HttpRequest):
  * error code for complete. Requests that share these options also share their connections.
  */
 export function fetchOptions(proxy: URL | null): RequestInit {
-	const dispatcher = proxy === null ? new Agent({ allowH2: false }) : new ProxyAgent({ uri: proxy.href, allowH2: false });
+	const dispatcher = proxy === null ? new Agent({ allowH2: false }) : makeProxyAgent({ uri: proxy.href, allowH2: false });
 	return { dispatcher } as unknown as RequestInit;
 }
 

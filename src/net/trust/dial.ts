@@ -18,6 +18,11 @@ const NODE_ADVICE = /; if the root CA is installed locally.*/;
 
 /** Like `tls.connect`, with etcd's rules for the certificates in `ca`, and with the system's CAs if there are none. */
 export function dialTls(options: ConnectionOptions): TLSSocket {
+	const { servername = '', checkServerIdentity = checkDialedHost } = options;
+	// A certificate can name an IP address, but the handshake's server name cannot be one (RFC 6066, section 3), and Node refuses it.
+	if (isIP(servername) !== 0) {
+		return dialTls({ ...options, servername: '', checkServerIdentity: (_, certificate) => checkServerIdentity(servername, certificate) });
+	}
 	const socket = connect(withDialDefaults(options));
 	const host = options.checkServerIdentity === undefined ? options.servername || options.host || 'localhost' : null;
 	useAnchors(socket, anchorsOf(options), host);

@@ -105,3 +105,9 @@ test("trust: redials: without the recorder's interfaces, the chain comes from No
 	t.mock.method(process, 'getBuiltinModule', () => undefined);
 	assert.deepEqual(await dial(), { outcome: GREETING, reads: 1 });
 });
+
+test('trust: redials: a server name that is an IP address is what the certificate must name', async (t) => {
+	const { dial } = await startServer(t, [own, issuer]);
+	assert.equal((await dial({ host: 'localhost', servername: '127.0.0.1' })).outcome, GREETING);
+	assert.match((await dial({ servername: '127.0.0.2' })).outcome, /127\.0\.0\.2 is not in the cert's list/);
+});
