@@ -50,7 +50,7 @@ const BAD_GATEWAY = 502;
 /** Long enough for a refusal that names two restored states. */
 const REASON_CHARACTERS_MAX = 600;
 const RESPONSE_BYTES_MAX = 256 * 1024;
-/** ConnectionPool's limits on the number of pools, which is enough for 16 peers with four timeouts each, and on the connections per pool. */
+/** ConnectionPool's limits on the number of pools, which is enough for 16 peer URLs with four timeouts each, and on the connections per pool. */
 const POOLS_MAX = 64;
 const POOLED_CONNECTIONS = 2 * LEASE_BATCHES_MAX;
 /** Try a host's next address after this fraction of the connect timeout. Node's default of 250 ms can be shorter than an intercontinental RTT. */
