@@ -2,6 +2,7 @@
 
 import { reasonOf } from '../base/reason.ts';
 import { endProcess } from '../daemon/fatal-exit.ts';
+import { launcherPath } from '../daemon/program-name.ts';
 import { findNode } from '../runtime/process/pinned-node.ts';
 import { bytesOfArguments } from './raw-arguments.ts';
 import { reexec } from './reexec.ts';
@@ -10,5 +11,6 @@ const node = findNode();
 if (!node.ok) {
 	endProcess('bad_config', node.problem);
 }
-const args = bytesOfArguments([...process.execArgv, ...process.argv.slice(1)]);
+// The script in process.argv can be a process manager's wrapper, which has loaded the launcher.
+const args = bytesOfArguments([...process.execArgv, launcherPath(), ...process.argv.slice(2)]);
 reexec(node.path, args).catch((error: unknown) => endProcess('bad_config', `cannot start ${node.path}: ${reasonOf(error)}`));

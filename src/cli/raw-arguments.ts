@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 
 const REPLACEMENT = '\ufffd';
-const TITLE_IS_SET = 'an argument is not valid UTF-8, and its bytes are lost because the process title is set: run Node without --title';
+const TITLE_IS_SET = 'an argument is not valid UTF-8 or contains U+FFFD, and its bytes were overwritten by the process title';
 
 /** Returns the bytes of some of this process's arguments, which must be in their original order. Exits if the bytes cannot be recovered. */
 export function bytesOfArguments(args: readonly string[]): readonly Buffer[] {

@@ -22,8 +22,7 @@ export function normalizeArguments(): void {
 	const linked = programAt(script);
 	if (linked !== 'quorate') {
 		// Some commands start the script again with quorate's own arguments, so it must not have etcd's name.
-		const launcher = fileURLToPath(new URL(`../cli/launcher.${import.meta.url.endsWith('.ts') ? 'ts' : 'js'}`, import.meta.url));
-		process.argv.splice(1, 1, launcher, linked);
+		process.argv.splice(1, 1, launcherPath(), linked);
 		return;
 	}
 	// A flag can end like a program's path: --data-dir=/var/lib/etcd.
@@ -31,6 +30,10 @@ export function normalizeArguments(): void {
 	if (named !== 'quorate') {
 		process.argv[2] = named;
 	}
+}
+
+export function launcherPath(): string {
+	return fileURLToPath(new URL(`../cli/launcher.${import.meta.url.endsWith('.ts') ? 'ts' : 'js'}`, import.meta.url));
 }
 
 /** Rewrites `quorate help [COMMAND]` to `quorate [COMMAND] --help`, and `quorate version` to `quorate --version`, in process.argv. */

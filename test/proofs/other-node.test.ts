@@ -1,7 +1,7 @@
 /** Starts a member and ctl with other versions of Node than the pinned one. */
 import assert from 'node:assert/strict';
-import { cpSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { startMember } from '../support/members/member.ts';
@@ -51,3 +51,10 @@ for (const version of ['20.20.2', '26.10.0']) {
 		assert.deepEqual([code, /not valid UTF-8.*process title/.test(stderr)], [1, true], stderr);
 	});
 }
+
+test("other Node: the switch does not run a process manager's wrapper again", async () => {
+	const wrapper = join(makeTempDirectory('manager'), 'wrapper.mjs');
+	writeFileSync(wrapper, `console.error('wrapper'); await import('${resolve(LAUNCHER)}');`);
+	const { stdout, stderr } = await run(installNode('20.20.2'), [wrapper, '--version']);
+	assert.deepEqual([/quorate/i.test(stdout), stderr], [true, 'wrapper\n']);
+});
