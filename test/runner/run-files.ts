@@ -82,6 +82,8 @@ async function runGroup({ files, placement }: Group, seconds: number, environmen
 		signal,
 		env: {
 			...process.env,
+			// A top-level bash whose input is a socket, as Node's pipes are, takes itself for a remote shell and runs the user's ~/.bashrc.
+			SHLVL: '1',
 			SAY_PROCESSOR_TIME: '1',
 			TEST_FILES: files.join(' '),
 			...(placement === null ? {} : { TEST_PLACEMENT: placement }),
