@@ -113,7 +113,8 @@ class Operator {
 		const [name = ''] = /^snapshots\/[^,]+/.exec(await site.run(1, BACKUPS.inline('backup now'))) ?? [];
 		assert.ok((await site.run(1, BACKUPS.inline('backup list'))).includes(name));
 		assert.match(await site.run(1, BACKUPS.inline('backup verify')), /is valid: .* a test restore produced the same keys/);
-		await site.run(1, `${BACKUPS.inline('backup get')}; etcdctl snapshot status backup.db`);
+		// `backup now` repeats its request if the leader is slow to start, so the latest backup can be a second one.
+		await site.run(1, `${BACKUPS.inline('backup get').replace('latest', name)}; etcdctl snapshot status backup.db`);
 		const file = readFileSync(join(site.home(1), 'backup.db'));
 		if (site.options.isEncrypted) {
 			await writeFile(join(site.home(SPARE), 'BACKUP.db.age'), createTarget(site.targetSettings).raw.get(`${name}.age`));
