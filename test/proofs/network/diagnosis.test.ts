@@ -66,8 +66,11 @@ async function awaitHeadline({ page }: Scene, isWanted: (headline: Headline) => 
 		assert.ok(samples >= STEADY_SAMPLES, `the headline is "${headline.what}". All headlines: ${[...seen].join('; ')}`);
 		return true;
 	};
-	await eventually(isSteady, { what: 'the headline', withinMs, everyMs: SAMPLE_MS });
-	console.log(`headlines: ${[...seen].join('; ')}`);
+	try {
+		await eventually(isSteady, { what: 'the headline', withinMs, everyMs: SAMPLE_MS });
+	} finally {
+		console.log(`headlines: ${[...seen].join('; ')}`);
+	}
 	return ((since - began) / 1_000).toFixed(1);
 }
 
