@@ -73,7 +73,9 @@ export async function listSlowly({ clientUrl }: Member, api: Api, prefix: string
 		await finished(stream.resume());
 		session.close();
 	} else {
-		const request = sendHttp(clientUrl + (api === 'v2' ? `/v2/keys${prefix}` : '/v3/kv/range'), { method: api === 'v2' ? 'GET' : 'POST' });
+		// A new connection, because the receive buffer of one that has carried a listing can grow to hold the whole next one.
+		const options = { method: api === 'v2' ? 'GET' : 'POST', agent: false };
+		const request = sendHttp(clientUrl + (api === 'v2' ? `/v2/keys${prefix}` : '/v3/kv/range'), options);
 		request.end(api === 'v2' ? '' : JSON.stringify({ key: range.key.toString('base64'), range_end: range.range_end.toString('base64') }));
 		const [[response]] = await Promise.all([once(request, 'response'), delay(waitMilliseconds)]);
 		await finished(response.resume());
