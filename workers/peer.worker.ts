@@ -15,6 +15,7 @@ import { TlsMaterial } from '../src/net/tls/tls-material.ts';
 import { openJsonLogger } from '../src/runtime/logging/json-logger.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
+import { cpuWaitSampler } from '../src/server/dashboard/cpu-wait.ts';
 import { KeyFiles } from '../src/services/migration/key-files.ts';
 import { markAsClone, readForcedIndex } from '../src/storage/fs/clone-marker.ts';
 import { heldPath } from '../src/storage/fs/held-directories.ts';
@@ -66,6 +67,7 @@ export const open: OpenActor<'peer'> = async ({ config, self, facts, outbox, exe
 		checkStorage: () => writeCheck.run(),
 		renew: renewalsOf(config),
 		migrationKey: (id) => new KeyFiles(config.dataDir).read(id),
+		sampleCpuWait: cpuWaitSampler(),
 		logger,
 	});
 	const actor = new PeerActor({ outbox, links: network.links, logger, clock: processClock });

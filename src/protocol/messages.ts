@@ -517,6 +517,8 @@ export interface LatencyStats {
 	readonly unanswered: number | null;
 	/** The time since the last response to a probe, and since the last slow response. Null if there was none. */
 	readonly silentMs?: number | null;
+	/** The peer's mean wait for a CPU, if its last response to a probe showed that it is starved. */
+	readonly starvedMs?: number;
 	readonly sinceSlowMs?: number | null;
 	/** True if the heartbeat connection is established. */
 	readonly isUp: boolean;

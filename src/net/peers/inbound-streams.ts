@@ -21,6 +21,7 @@ export interface InboundStreamsPorts {
 	readonly executor: Executor;
 	readonly logger: Logger;
 	readonly checkStorage: () => Promise<boolean>;
+	readonly sampleCpuWait: () => number | null;
 	readonly trafficOf: (member: Slot) => Traffic;
 	readonly events: () => PeerEvents;
 }
@@ -35,6 +36,7 @@ export class InboundStreams {
 	readonly #streams = new Map<string, InboundSource & { readonly connection: PeerInbound }>();
 	/** Frames that have been received but not yet delivered to the subscriber. */
 	#arrived: { readonly from: Slot; readonly bodies: readonly Uint8Array[] }[] = [];
+	#cpuWaitMs = 0;
 
 	constructor(ports: InboundStreamsPorts) {
 		this.#ports = ports;
@@ -60,6 +62,7 @@ export class InboundStreams {
 		const connection: PeerInbound = new PeerInbound(socket, head, {
 			frames: (bodies) => this.#onFrames(from, channel, bodies),
 			checkStorage: this.#ports.checkStorage,
+			cpuWaitMs: () => this.#cpuWaitMs,
 			closed: (fault) => {
 				if (this.#streams.get(key)?.connection === connection) {
 					this.#streams.delete(key);
@@ -83,6 +86,7 @@ export class InboundStreams {
 
 	/** Called once per probe interval. */
 	check(silentChecksMax: number): void {
+		this.#cpuWaitMs = this.#ports.sampleCpuWait() ?? 0;
 		for (const { channel, connection } of this.#streams.values()) {
 			if (channel === CHANNEL.bulk) {
 				connection.maybeReportProgress();

@@ -5,7 +5,7 @@
 import type { Duplex } from 'node:stream';
 import { crc32 } from '../../base/crc32.ts';
 import { PeerFrameReader } from '../../protocol/peer-frame.ts';
-import { isStorageProbe, PROBE_RESPONSE, STORAGE_PROBE_RESPONSE } from './probes.ts';
+import { isStorageProbe, probeResponse, STORAGE_PROBE_RESPONSE } from './probes.ts';
 
 /** One check without a probe is normal, because the timers of the two members drift. */
 const CHECKS_UNTIL_PROBE_IS_LATE = 2;
@@ -15,6 +15,8 @@ export interface PeerInboundEvents {
 	frames(bodies: readonly Uint8Array[]): void;
 	/** Called for each storage probe. Resolves to true once a write that began after the call is durable. */
 	checkStorage(): Promise<boolean>;
+	/** How long this member has lately waited for a CPU. */
+	cpuWaitMs(): number;
 	/** Called once. `fault` is null after a normal close. */
 	closed(fault: string | null): void;
 }
@@ -54,7 +56,7 @@ export class PeerInbound {
 	 */
 	maybeReportProgress(): void {
 		if (this.#silentChecks === 0 && this.#checksWithoutProbe >= CHECKS_UNTIL_PROBE_IS_LATE) {
-			this.#respond(PROBE_RESPONSE);
+			this.#respond(probeResponse(this.#events.cpuWaitMs()));
 		}
 		this.#checksWithoutProbe += 1;
 	}
@@ -85,7 +87,7 @@ export class PeerInbound {
 	#respondToProbes(bodies: readonly Uint8Array[]): void {
 		if (bodies.some((body) => body.length === 0)) {
 			this.#checksWithoutProbe = 0;
-			this.#respond(PROBE_RESPONSE);
+			this.#respond(probeResponse(this.#events.cpuWaitMs()));
 		}
 		if (bodies.some(isStorageProbe)) {
 			void this.#events.checkStorage().then((isDurable) => isDurable && this.#respond(STORAGE_PROBE_RESPONSE));

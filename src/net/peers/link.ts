@@ -60,8 +60,8 @@ export interface PeerLinkEvents {
 	/** These two count the storage probes, which can convict a clone (admission.ts). */
 	probeSent(): void;
 	responsesReceived(count: number): void;
-	/** Called with the RTT when a probe is answered. */
-	probeAnswered(milliseconds: number): void;
+	/** Called with the RTT when a probe is answered. `cpuWaitMs` is 0 unless the member is starved of CPU. */
+	probeAnswered(milliseconds: number, cpuWaitMs: number): void;
 	/** Called when a dial gets an HTTP response other than the upgrade, while the link is down. */
 	refused(refusal: UpgradeRefusal): void;
 	/** Called when the connection is lost (`wasUp` is true) or a dial fails (`wasUp` is false). */
@@ -372,7 +372,7 @@ export class PeerLink {
 			state.stuckChecks = 0;
 			const { probes, storageProbes } = responses.push(chunk);
 			if (probes > 0 && state.probedAt !== null) {
-				this.#events.probeAnswered(performance.now() - state.probedAt);
+				this.#events.probeAnswered(performance.now() - state.probedAt, responses.cpuWaitMs);
 				state.probedAt = null;
 			}
 			if (storageProbes > 0) {

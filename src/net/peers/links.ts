@@ -47,6 +47,8 @@ export interface PeerLinksOptions extends RosterOptions, Pick<PeerListenOptions,
 	readonly cloned: (witness: string) => void;
 	/** Resolves to true once a write to this member's storage, which began after the call, is durable. */
 	readonly checkStorage: () => Promise<boolean>;
+	/** Returns this thread's mean wait for a CPU since the last call, in milliseconds, or null if it is unknown. */
+	readonly sampleCpuWait?: () => number | null;
 	/** The store's quota, which determines the timeout for hashes. */
 	readonly quotaBytes?: number;
 }
@@ -92,9 +94,9 @@ export class UndiciPeerLinks implements PeerLinks {
 			(guest) => this.#addOrUpdatePeer(guest),
 			(slot) => this.#peers.get(slot)?.listedProcess ?? null,
 		);
-		const { executor, logger, checkStorage } = options;
+		const { executor, logger, checkStorage, sampleCpuWait = () => null } = options;
 		const trafficOf = (member: Slot) => this.#traffic.of(this.#peers.get(member)?.address.id ?? UNKNOWN_MEMBER);
-		this.#inbound = new InboundStreams({ executor, logger, checkStorage, trafficOf, events: () => this.events });
+		this.#inbound = new InboundStreams({ executor, logger, checkStorage, sampleCpuWait, trafficOf, events: () => this.events });
 		this.#writes = new WriteReports(options.tls, { roster: this.roster, peers: this.#peers });
 		this.#removalExit = new RemovalExit(options, () => executor.run(() => this.events.removed()));
 		this.#identityChecks = new IdentityChecks(options, { roster: this.roster, peers: this.#peers, inbound: this.#inbound });

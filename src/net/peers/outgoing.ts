@@ -81,6 +81,8 @@ export class OutgoingPeer {
 	/** When a probe was last answered, and last answered slowly, from performance.now(). */
 	#answeredAt: number | null = null;
 	#slowAt: number | null = null;
+	/** From the last response to a probe. It outlasts the connection, which a starved member loses, but not the member's process. */
+	#starvedMs = 0;
 	/** The last logged failure per channel, so that repeats are not logged. */
 	readonly #logged = new Map<Channel, string>();
 	readonly #latency = new LatencyMeter();
@@ -203,6 +205,7 @@ export class OutgoingPeer {
 			isUp: this.#control.isUp,
 			lastError: this.#logged.get(CHANNEL.control) ?? null,
 			...(this.#control.isReversed ? { reverse: { dialError: this.#control.dialError ?? '', advertised: this.#advertised } } : {}),
+			...(this.#starvedMs > 0 ? { starvedMs: this.#starvedMs } : {}),
 			...this.#recentClone(),
 			...this.#tcp.figures(this.#control.socket),
 		};
@@ -300,7 +303,8 @@ export class OutgoingPeer {
 			up: (features) => this.#up(channel, features),
 			probeSent: () => channel === CHANNEL.control && this.#admission.probeSent(),
 			responsesReceived: (count) => channel === CHANNEL.control && this.#onControlResponses(count),
-			probeAnswered: (milliseconds) => {
+			probeAnswered: (milliseconds, cpuWaitMs) => {
+				this.#starvedMs = cpuWaitMs;
 				this.#latency.succeed(milliseconds);
 				this.#ports.traffic.observeRtt(milliseconds);
 				if (channel === CHANNEL.control) {
@@ -346,6 +350,9 @@ export class OutgoingPeer {
 
 	#down(channel: Channel, wasUp: boolean, reason: string): void {
 		this.#latency.fail();
+		if (reason.includes('ECONNREFUSED')) {
+			this.#starvedMs = 0;
+		}
 		this.#ports.traffic.sentFailures += 1;
 		this.#ports.traffic.disconnected += wasUp ? 1 : 0;
 		if (this.#logged.get(channel) !== reason) {

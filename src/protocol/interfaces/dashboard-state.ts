@@ -33,6 +33,8 @@ export interface LinkState {
 	readonly unanswered: number | null;
 	/** The time since the last response to a probe, and since the last slow response. Null if there was none. */
 	readonly silentMs: number | null;
+	/** The peer's mean wait for a CPU, if its last response to a probe showed that it is starved. */
+	readonly starvedMs?: number;
 	readonly sinceSlowMs: number | null;
 	/** True if the outstanding probe's age exceeds both two heartbeat intervals and three times the p99 RTT. */
 	readonly isLate: boolean;

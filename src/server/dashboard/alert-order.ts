@@ -6,7 +6,7 @@ type Ranked = Pick<Alert, 'name' | 'severity'>;
 /** Stands for the critical findings that are not listed, such as a risk of data loss. Warnings that are not listed come last. */
 const OTHER_CRITICAL = 'critical';
 
-/** Names in the same row keep the order in which they were found. */
+/** A name followed by a severity applies only to that severity. Names in the same row keep the order in which they were found. */
 const ORDER: readonly (readonly string[])[] = [
 	// A refused upgrade or a blocked peer port makes running members appear to be down.
 	['upgradeRefused'],
@@ -15,6 +15,8 @@ const ORDER: readonly (readonly string[])[] = [
 	['etcdNoLeader'],
 	['CORRUPT'],
 	['NOSPACE'],
+	// Starvation explains why a running member is down.
+	['cpuSaturated critical'],
 	['etcdMembersDown'],
 	[OTHER_CRITICAL],
 	['migrationInterrupted'],
@@ -38,7 +40,7 @@ export function inOrder<T extends Ranked>(alerts: readonly T[]): readonly T[] {
 }
 
 function rankOf({ name, severity }: Ranked): number {
-	const rowOf = (wanted: string): number => ORDER.findIndex((names) => names.includes(wanted));
-	const row = rowOf(name);
+	const rowOf = (...wanted: string[]): number => ORDER.findIndex((names) => names.some((each) => wanted.includes(each)));
+	const row = rowOf(name, `${name} ${severity}`);
 	return row !== -1 ? row : severity === 'critical' ? rowOf(OTHER_CRITICAL) : ORDER.length;
 }

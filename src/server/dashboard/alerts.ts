@@ -13,6 +13,7 @@ import { inOrder } from './alert-order.ts';
 import { backupAlerts } from './backup-alerts.ts';
 import { outranksSaturation, saturatedActors } from './bottleneck-alerts.ts';
 import { certificateAlerts } from './certificate-alerts.ts';
+import { cpuShortage } from './cpu-alerts.ts';
 import type { Flood } from './floods.ts';
 import { brokenLinks, packetLoss, refusedUpgrades, reversedLinks } from './link-alerts.ts';
 import { membershipAlerts } from './membership-alerts.ts';
@@ -71,7 +72,7 @@ export function findAlerts({ members, causes: measured, floods, scrapes, now }: 
 		...floods.filter((flood) => !outranksSaturation(flood, members)).map((flood) => floodAlert(flood, nameOf)),
 		...overloads(states, nameOf),
 		...packetLoss(running, namesOf),
-		...cpuShortage(running),
+		...cpuShortage(members, silent),
 		...stalledDisks(states, nameOf),
 		...causes.map((cause) => slowAlert(cause, nameOf, states)),
 		...slowToReport(members, silent).filter((alert) => !causes.some(({ member, cause }) => member === alert.member && cause === 'load')),
@@ -294,30 +295,6 @@ function overloads(states: readonly MemberState[], nameOf: NameOf): readonly Ale
 			{ name: 'memberOverloaded', severity: 'critical', member: id, what: `${nameOf(id)} is running out of ${RESOURCES[resource]}`, cause, remedy },
 		];
 	});
-}
-
-/** Includes members with a stale report, because a starved member reports late. */
-function cpuShortage(members: readonly MemberRow[]): readonly Alert[] {
-	const short = members.filter(({ state }) => state?.isShortOfCpu);
-	if (short.length === 0) {
-		return [];
-	}
-	const waits = short.map((member) => `${showMs(member.state?.cpuWaitMs ?? 0)} ms on ${titleOf(member)}`);
-	const throttled = short.filter(({ state }) => state?.isCpuThrottled).map(titleOf);
-	const limit = throttled.length === 0 ? '' : `The CPU limit is used up on ${listOf(throttled)}. `;
-	return [
-		{
-			name: 'cpuSaturated',
-			severity: 'warning',
-			member: short.length === 1 ? (short[0]?.id ?? '') : '',
-			what: `${listOf(short.map(titleOf))} ${short.length === 1 ? 'is' : 'are'} short of CPU`,
-			cause: `${limit}Each time a thread has work, it first waits for a CPU: on average ${listOf(waits)}. The measured disk and network latencies include such waits.`,
-			remedy:
-				throttled.length > 0
-					? `raise the container's CPU limit, which throttles ${listOf(throttled)}`
-					: 'move other work off the machine, add CPUs, or raise the CPU limit',
-		},
-	];
 }
 
 function slowAlert({ member, cause, milliseconds, isBypassed }: SlowCause, nameOf: NameOf, states: readonly MemberState[]): Alert {

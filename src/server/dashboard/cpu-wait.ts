@@ -25,18 +25,20 @@ const MEASUREMENT_WAKEUPS = 4;
 
 export class CpuWait {
 	readonly #read: () => string;
+	readonly #windowMs: number;
 	/** Oldest first. */
 	#samples: readonly Sample[] = [];
 
-	constructor(read: () => string = readSchedulerStatistics) {
+	constructor(read: () => string = readSchedulerStatistics, windowMs = WINDOW_MILLISECONDS) {
 		this.#read = read;
+		this.#windowMs = windowMs;
 	}
 
 	/** Returns the mean wait of the last few seconds in milliseconds. Returns null for the first sample, and if the system does not report the wait. */
 	sample(now: number): number | null {
 		const [, waitedNanoseconds = 0, timeSlices = 0] = this.#read().split(' ').map(Number);
 		// The previous sample is always kept, because a starved thread can take longer than the window to get here.
-		const recent = this.#samples.filter(({ at }, i) => now - at <= WINDOW_MILLISECONDS || i === this.#samples.length - 1);
+		const recent = this.#samples.filter(({ at }, i) => now - at <= this.#windowMs || i === this.#samples.length - 1);
 		this.#samples = [...recent, { at: now, waitedNanoseconds, timeSlices }];
 		const [first] = recent;
 		if (first === undefined || timeSlices <= first.timeSlices) {
@@ -44,6 +46,12 @@ export class CpuWait {
 		}
 		return (waitedNanoseconds - first.waitedNanoseconds) / (timeSlices - first.timeSlices) / NANOSECONDS_PER_MILLISECOND;
 	}
+}
+
+/** Returns a function that measures the mean wait since its previous call. */
+export function cpuWaitSampler(): () => number | null {
+	const wait = new CpuWait(readSchedulerStatistics, 0);
+	return () => wait.sample(performance.now());
 }
 
 /** Measures the mean wait once, without earlier samples. */

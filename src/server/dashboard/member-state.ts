@@ -255,7 +255,22 @@ interface ReportInputs extends LoadReport {
 }
 
 function toLink(
-	{ id, current, recent, hour, unanswered, silentMs = null, sinceSlowMs = null, isUp, lastError, losses, reverse, clone, tcp }: LatencyStats,
+	{
+		id,
+		current,
+		recent,
+		hour,
+		unanswered,
+		silentMs = null,
+		sinceSlowMs = null,
+		starvedMs,
+		isUp,
+		lastError,
+		losses,
+		reverse,
+		clone,
+		tcp,
+	}: LatencyStats,
 	heartbeatMs: number,
 ): LinkState {
 	const timeout = Math.min(LATE_RTT_FACTOR * recent.p99, Math.max(LATE_MILLISECONDS, LATE_RTT_FACTOR_FAR * recent.p99));
@@ -273,6 +288,7 @@ function toLink(
 		isUp,
 		lastError,
 		losses,
+		...(starvedMs === undefined ? {} : { starvedMs }),
 		...(reverse === undefined ? {} : { reverse }),
 		...(clone === undefined ? {} : { clone }),
 		...(tcp === undefined ? {} : { tcp }),

@@ -222,6 +222,20 @@ test('dashboard alerts: a throttled member whose responses are late is short of 
 	);
 });
 
+/** The alerts if b sends no report, and the leader's link to it has these fields. */
+function alertsOfSilent(link: Partial<LinkState>): readonly string[] {
+	const leader = row('a', { role: 'leader', links: [{ ...LINK, isUp: false, isLate: true, ...link }] });
+	return find([leader, row('b', {}, { isStale: true, ageMs: 30_000 }), row('c')]).map(({ severity, what }) => `${severity}: ${what}`);
+}
+
+test('dashboard alerts: starvation is named before the outage that it causes', () => {
+	assert.deepEqual(alertsOfSilent({ starvedMs: 90, silentMs: 20_000 }), ['critical: mb is short of CPU', 'critical: mb is down']);
+});
+
+test('dashboard alerts: starvation is no longer blamed once the member has been silent for minutes', () => {
+	assert.deepEqual(alertsOfSilent({ starvedMs: 90, silentMs: 180_000 }), ['critical: mb is down']);
+});
+
 /** A member whose API worker is saturated. */
 function saturated(settings: readonly string[], state: Partial<MemberState> = {}): MemberRow {
 	const bottleneck = { threads: ['api/0'], role: 'api', settings, cause: 'It is busy.', remedy: 'do this' };

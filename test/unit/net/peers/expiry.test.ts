@@ -32,7 +32,10 @@ async function delivered(t: TestContext, act: (link: PeerLink) => void): Promise
 		events.add('frames');
 	};
 	const ignore = (): void => {};
-	const url = await cluster.openFakePeer(UPGRADE, (socket) => new PeerInbound(socket, new Uint8Array(), { frames, closed: ignore }));
+	const url = await cluster.openFakePeer(
+		UPGRADE,
+		(socket) => new PeerInbound(socket, new Uint8Array(), { frames, cpuWaitMs: () => 0, closed: ignore }),
+	);
 	const request = () => ({ url, path: '/', headers: {}, expected: {}, tls: null, timeoutMilliseconds: 30_000 });
 	const link = new PeerLink(
 		{ timing: TIMING, random: new SeededRandom(1), request, isBulk: false, conflictOf: () => null },

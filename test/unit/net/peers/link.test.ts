@@ -20,7 +20,7 @@ async function checkWhileWriting(t: TestContext, { answersProbes }: { readonly a
 		if (!answersProbes) {
 			socket.write = () => true;
 		}
-		new PeerInbound(socket, new Uint8Array(), { frames: () => events.add('frame'), closed: () => {} });
+		new PeerInbound(socket, new Uint8Array(), { frames: () => events.add('frame'), cpuWaitMs: () => 0, closed: () => {} });
 	});
 	const request = () => ({ url, path: '/', headers: {}, expected: {}, tls: null, timeoutMilliseconds: LIMIT.timeout });
 	const ignore = (): void => {};

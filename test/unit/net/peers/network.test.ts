@@ -8,6 +8,7 @@ import { openPeerNetwork } from '../../../../src/net/peers/network.ts';
 import { type PeerTiming, peerTiming } from '../../../../src/net/peers/timing.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { CHANNEL } from '../../../../src/protocol/messages.ts';
+import { eventually } from '../../../support/eventually.ts';
 import type { Relay } from '../../../support/network/relay.ts';
 import { addressOf, CLUSTER_ID, introduce, Recorder, TestCluster, type TestMember, text } from './peer-harness.ts';
 
@@ -133,6 +134,26 @@ test('peer network: a lost member is reported once and dialed again', LIMIT, asy
 	// Both connections were lost, and each failed to reconnect until the member was back.
 	assert.ok((stats?.fail ?? 0) > 1);
 	assert.deepEqual([a.downs.values, stats?.losses], [[2], 1]);
+});
+
+/** Returns two members, once the first has learned that the second is starved of CPU. */
+async function withStarvedPeer(): Promise<{ readonly starved: TestMember; readonly starvedMs: () => number | undefined }> {
+	const [a, starved] = [await cluster.open(1), await cluster.open(2, {}, { sampleCpuWait: () => 90 })];
+	a.network.links.setMembers(CLUSTER_ID, [addressOf(a), addressOf(starved)], []);
+	starved.network.links.setMembers(CLUSTER_ID, [addressOf(a), addressOf(starved)], []);
+	const starvedMs = () => a.network.links.stats().members[0]?.starvedMs;
+	await a.measured.until(() => starvedMs() !== undefined);
+	return { starved, starvedMs };
+}
+
+test('peer network: a starved member tells its peers its wait for a CPU', LIMIT, async () => {
+	assert.equal((await withStarvedPeer()).starvedMs(), 90);
+});
+
+test('peer network: a member whose port is closed no longer counts as starved', LIMIT, async () => {
+	const { starved, starvedMs } = await withStarvedPeer();
+	await starved.network.close();
+	await eventually(() => starvedMs() === undefined, { what: 'a refused dial' });
 });
 
 test('peer network: a member that is dialed dials back immediately, whatever its backoff', LIMIT, async () => {

@@ -52,7 +52,7 @@ async function trickle({ link, sockets, responses, drops, checksPerPeerCheck }, 
 		socket.write(chunk, done);
 	};
 	const wire = new Duplex({ read() {}, write });
-	const inbound = new PeerInbound(wire, new Uint8Array(), { frames() {}, closed() {} });
+	const inbound = new PeerInbound(wire, new Uint8Array(), { frames() {}, cpuWaitMs: () => 0, closed() {} });
 	link.send(body, false);
 	link.flush();
 	await once(socket, 'readable');
@@ -97,6 +97,6 @@ test('slow link: the appends that were queued for a lost connection are not sent
 	link.drop('reset');
 	link.send(Buffer.from('fresh'), false);
 	await sockets.untilCount(2);
-	const [first] = await new Promise((frames) => new PeerInbound(sockets.values[1], new Uint8Array(), { frames, closed() {} }));
+	const [first] = await new Promise((frames) => new PeerInbound(sockets.values[1], new Uint8Array(), { frames, cpuWaitMs: () => 0, closed() {} }));
 	assert.equal(Buffer.from(first).toString(), 'fresh');
 });
