@@ -56,6 +56,8 @@ const CLONE_REPORT_MILLISECONDS = 3_600_000;
 /** A rejected process may keep running and dialing, so each kind of rejection is logged only once in this time. */
 const REJECTION_LOG_MILLISECONDS = 60_000;
 const STARTS_MAX = 32;
+/** The errors of a dial that starvation cannot explain, because the kernel accepts connections without the member's help. */
+const ABSENCE = /ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ENOTFOUND|ENOENT/;
 const CHANNEL_NAMES = { [CHANNEL.control]: 'control', [CHANNEL.bulk]: 'bulk' } as const;
 
 export class OutgoingPeer {
@@ -81,7 +83,7 @@ export class OutgoingPeer {
 	/** When a probe was last answered, and last answered slowly, from performance.now(). */
 	#answeredAt: number | null = null;
 	#slowAt: number | null = null;
-	/** From the last response to a probe. It outlasts the connection, which a starved member loses, but not the member's process. */
+	/** From the last response to a probe. It outlasts the connection, which a starved member loses. */
 	#starvedMs = 0;
 	/** The last logged failure per channel, so that repeats are not logged. */
 	readonly #logged = new Map<Channel, string>();
@@ -350,7 +352,7 @@ export class OutgoingPeer {
 
 	#down(channel: Channel, wasUp: boolean, reason: string): void {
 		this.#latency.fail();
-		if (reason.includes('ECONNREFUSED')) {
+		if (ABSENCE.test(reason)) {
 			this.#starvedMs = 0;
 		}
 		this.#ports.traffic.sentFailures += 1;

@@ -13,7 +13,7 @@ import { inOrder } from './alert-order.ts';
 import { backupAlerts } from './backup-alerts.ts';
 import { outranksSaturation, saturatedActors } from './bottleneck-alerts.ts';
 import { certificateAlerts } from './certificate-alerts.ts';
-import { cpuShortage } from './cpu-alerts.ts';
+import { cpuAlerts } from './cpu-alerts.ts';
 import type { Flood } from './floods.ts';
 import { brokenLinks, packetLoss, refusedUpgrades, reversedLinks } from './link-alerts.ts';
 import { membershipAlerts } from './membership-alerts.ts';
@@ -72,7 +72,7 @@ export function findAlerts({ members, causes: measured, floods, scrapes, now }: 
 		...floods.filter((flood) => !outranksSaturation(flood, members)).map((flood) => floodAlert(flood, nameOf)),
 		...overloads(states, nameOf),
 		...packetLoss(running, namesOf),
-		...cpuShortage(members, silent),
+		...cpuAlerts(members, silent),
 		...stalledDisks(states, nameOf),
 		...causes.map((cause) => slowAlert(cause, nameOf, states)),
 		...slowToReport(members, silent).filter((alert) => !causes.some(({ member, cause }) => member === alert.member && cause === 'load')),

@@ -67,11 +67,11 @@ export class SlowCauses {
 		const cpuMsOf = (id: string | undefined): number => CPU_WAITS_PER_LATENCY * (members.find((row) => row.id === id)?.state?.cpuWaitMs ?? 0);
 		// The kernel acknowledges data without the member's help. A low RTT alone proves nothing, because it may be the RTT to a local proxy.
 		const isLoad = ({ member, milliseconds }: Measured): boolean => {
-			const tcp = links.find(({ id }) => id === member)?.tcp;
+			const { tcp, starvedMs } = links.find(({ id }) => id === member) ?? {};
 			const row = members.find(({ id }) => id === member);
 			const isThrottled = row?.state?.isShortOfCpu === true && row.state.isCpuThrottled;
 			const isBusy = busyOf(member) >= BUSY_SHARE || row?.isStale === true || isThrottled;
-			const isStarved = (row?.state?.cpuWaitMs ?? 0) >= STARVED_MILLISECONDS;
+			const isStarved = (starvedMs ?? row?.state?.cpuWaitMs ?? 0) >= STARVED_MILLISECONDS;
 			return isStarved || (tcp?.rttMs != null && !tcp.isLossy && milliseconds > TIMES_KERNEL_RTT * tcp.rttMs && isBusy);
 		};
 		const causes: SlowCause[] = [

@@ -232,6 +232,15 @@ test('dashboard alerts: starvation is named before the outage that it causes', (
 	assert.deepEqual(alertsOfSilent({ starvedMs: 90, silentMs: 20_000 }), ['critical: mb is short of CPU', 'critical: mb is down']);
 });
 
+test('dashboard alerts: a member that is down from starvation is not merged with one that is merely busy', () => {
+	const leader = row('a', { role: 'leader', links: [{ ...LINK, isUp: false, isLate: true, starvedMs: 90, silentMs: 20_000 }] });
+	const alerts = find([leader, row('b', {}, { isStale: true, ageMs: 30_000 }), row('c', { isShortOfCpu: true })]);
+	assert.deepEqual(
+		alerts.map(({ severity, what }) => `${severity}: ${what}`),
+		['critical: mb is short of CPU', 'critical: mb is down', 'warning: mc is short of CPU'],
+	);
+});
+
 test('dashboard alerts: starvation is no longer blamed once the member has been silent for minutes', () => {
 	assert.deepEqual(alertsOfSilent({ starvedMs: 90, silentMs: 180_000 }), ['critical: mb is down']);
 });

@@ -1,23 +1,29 @@
 /**
- * Finds the members that have too little CPU to send their status report. Their peer connections time out too, which looks like a fault of the
- * network. Their wait for a CPU is known from their responses to probes, or from their facts, which one thread collects.
+ * Finds the running members that have too little CPU to send their status report. Their peer connections time out too, which looks like a fault
+ * of the network. Their facts usually still arrive, because one thread collects those.
  */
 import { showMs } from '../../../base/text/quantities.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { starvedMsOf } from '../../../server/dashboard/cpu-alerts.ts';
 import { STARVED_MILLISECONDS } from '../../../server/dashboard/slow-causes.ts';
 import type { MemberFacts } from '../../../services/member-facts/facts.ts';
 import { titleOf } from '../../../status/member-title.ts';
 import type { Finding } from '../finding.ts';
 
 const CPU_SATURATED = 'cpuSaturated';
-const CONNECTION_FINDINGS: readonly string[] = ['etcdMembersDown', 'peerUnreachable', 'oneWay'];
+const CONNECTION_FINDINGS: readonly string[] = ['peerUnreachable', 'oneWay'];
 
 /** Puts a finding for each starved member first. The findings about its connections stay, because the network may have a fault too. */
 export function withStarvedMembers(findings: readonly Finding[], members: readonly MemberRow[], facts: readonly MemberFacts[]): readonly Finding[] {
 	const starved = members.flatMap((member) => {
-		const waitMs = starvedMsOf(member, members) ?? facts.find(({ id }) => id === member.id)?.cpuWaitMs ?? 0;
-		return member.isStale && waitMs >= STARVED_MILLISECONDS ? [starvedFinding(titleOf(member), waitMs)] : [];
+		const where = titleOf(member);
+		const findingOf = (name: string): Finding | undefined => findings.find((each) => each.name === name && each.where === where);
+		const alert = findingOf(CPU_SATURATED);
+		const waitMs = facts.find(({ id }) => id === member.id)?.cpuWaitMs ?? 0;
+		if (member.isStale && waitMs >= STARVED_MILLISECONDS) {
+			return [alert ?? starvedFinding(where, waitMs)];
+		}
+		// Without facts, a response on the client port shows that the member runs.
+		return alert?.severity === 'critical' && findingOf('peerUnreachable') !== undefined ? [alert] : [];
 	});
 	const others = findings.flatMap((finding) => {
 		const { name, where, remedy } = finding;

@@ -18,13 +18,22 @@ interface Network {
 	readonly isCut: (from: string, to: string) => boolean;
 	readonly dead?: string;
 	readonly cpuWaitMs?: number;
+	/** What the members that are cut off have last told their peers. */
+	readonly starvedMs?: number;
 	readonly hash?: ClusterPorts['hash'];
 }
 
 /** The cluster as `self` sees it. m2 is the leader. */
-function viewOf(self: string, { isCut }: Network): ClusterEvent {
+function viewOf(self: string, { isCut, starvedMs }: Network): ClusterEvent {
 	const members = NAMES.map((id) => {
-		const links = NAMES.filter((to) => to !== id).map((to) => ({ id: to, isUp: !isCut(id, to), isLate: isCut(id, to), lastError: `error of ${id}` }));
+		const links = NAMES.filter((to) => to !== id).map((to) => ({
+			id: to,
+			isUp: !isCut(id, to),
+			isLate: isCut(id, to),
+			lastError: `error of ${id}`,
+			silentMs: 9_000,
+			starvedMs,
+		}));
 		const state = {
 			version: '0.9.0',
 			id,
@@ -114,6 +123,19 @@ test('doctor: reachability: a member with too little CPU to send its report is n
 	);
 	assert.match(findings[1].remedy, /^first give m1 more CPU\. .* check the firewall/);
 });
+
+for (const [dead, outage] of [
+	[undefined, 'peerUnreachable'],
+	['m1', 'etcdMembersDown'],
+]) {
+	test(`doctor: reachability: starvation that only the peers know of comes before ${outage}, and stays critical`, async () => {
+		const { findings } = await examine({ queried: 'm2', isCut: (_, to) => to === 'm1', starvedMs: 90, dead });
+		assert.deepEqual(
+			findings.map(({ severity, name }) => `${severity} ${name}`),
+			['critical cpuSaturated', `critical ${outage}`],
+		);
+	});
+}
 
 test('doctor: reachability: a short wait for a CPU is not blamed for a blocked peer port', async () => {
 	const { findings } = await examine({ queried: 'm2', isCut: (_, to) => to === 'm1', cpuWaitMs: 3 });
