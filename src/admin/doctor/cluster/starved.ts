@@ -18,9 +18,9 @@ export function withStarvedMembers(findings: readonly Finding[], members: readon
 		const where = titleOf(member);
 		const findingOf = (name: string): Finding | undefined => findings.find((each) => each.name === name && each.where === where);
 		const alert = findingOf(CPU_SATURATED);
-		const waitMs = facts.find(({ id }) => id === member.id)?.cpuWaitMs ?? 0;
-		if (member.isStale && waitMs >= STARVED_MILLISECONDS) {
-			return [alert ?? starvedFinding(where, waitMs)];
+		const waitMs = facts.find(({ id }) => id === member.id)?.cpuWaitMs ?? null;
+		if (waitMs !== null) {
+			return member.isStale && waitMs >= STARVED_MILLISECONDS ? [alert ?? starvedFinding(where, waitMs)] : [];
 		}
 		// Without facts, a response on the client port shows that the member runs.
 		return alert?.severity === 'critical' && findingOf('peerUnreachable') !== undefined ? [alert] : [];

@@ -137,6 +137,11 @@ for (const [dead, outage] of [
 	});
 }
 
+test('doctor: reachability: past starvation does not come first if the facts show that it has ended', async () => {
+	const { findings } = await examine({ queried: 'm2', isCut: (_, to) => to === 'm1', starvedMs: 90, cpuWaitMs: 0.1 });
+	assert.equal(findings[0]?.name, 'peerUnreachable');
+});
+
 test('doctor: reachability: a short wait for a CPU is not blamed for a blocked peer port', async () => {
 	const { findings } = await examine({ queried: 'm2', isCut: (_, to) => to === 'm1', cpuWaitMs: 3 });
 	assert.deepEqual(
