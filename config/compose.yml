@@ -5,7 +5,7 @@
 name: quorate
 
 x-member: &member
-  image: ${QUORATE_IMAGE:-quorate:0.9.0}
+  image: ${QUORATE_IMAGE:-quorate:0.10.0}
   restart: unless-stopped
   stop_grace_period: 30s
   read_only: true

@@ -72,7 +72,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: quorate }
       containers:
         - name: quorate
-          image: quorate:0.9.0
+          image: quorate:0.10.0
           ports:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }

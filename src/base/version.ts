@@ -1,5 +1,5 @@
 /** The version of quorate (which must match package.json), and the etcd versions that it reports. */
-export const QUORATE_VERSION = '0.9.0';
+export const QUORATE_VERSION = '0.10.0';
 
 /** Increase this in a release that adds new kinds of Raft commands or stored records. */
 export const PROTOCOL_VERSION = 5;
