@@ -50,7 +50,7 @@ export interface ArchiverRecord {
 	readonly covered: Milliseconds;
 	/** The chain's time when the heartbeat was written. Absent if an older version wrote it. */
 	readonly time?: Milliseconds;
-	/** The archiver's applied state. Absent if 0.10.0 or earlier wrote the heartbeat, and so is `v2`. */
+	/** The archiver's applied state, or the later one of a member that has stopped. Absent if 0.10.0 or earlier wrote the heartbeat, and so is `v2`. */
 	readonly position?: Position;
 	/** The archiver's settings, which are not part of its store. */
 	readonly v2?: V2Defaults;

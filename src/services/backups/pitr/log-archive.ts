@@ -185,7 +185,7 @@ export class LogArchive {
 
 	/**
 	 * When a whole cluster stops, the archiver may stop first, or may just have failed. If its chain cannot be continued, a base snapshot saves the
-	 * last writes. This writes no heartbeat, so an archiver that still runs keeps its role.
+	 * last writes.
 	 */
 	async #archiveRemaining(): Promise<void> {
 		const observed = await this.#readHeartbeat();
@@ -194,13 +194,29 @@ export class LogArchive {
 			return;
 		}
 		const found = this.#continue(observed);
+		if (found === BEHIND || found === DIFFERS) {
+			return;
+		}
+		await this.#recordPosition(observed);
 		if (typeof found === 'string') {
 			// Without a branch, chains are ordered by time, so the snapshot of a member that lags could hide later writes.
-			return found === BEHIND || found === DIFFERS || observed.branch === NO_BRANCH ? undefined : this.#begin(observed);
+			return observed.branch === NO_BRANCH ? undefined : this.#begin(observed);
 		}
 		let advanced: AdvanceResult = 'more';
 		while (advanced === 'more') {
 			advanced = await found.advance(applied, () => this.poll());
+		}
+	}
+
+	/**
+	 * Advances the position in the archiver's heartbeat, so that disks that return to an earlier state cannot archive other entries under the same
+	 * indexes. The rest of the heartbeat stays, so an archiver that still runs keeps its role.
+	 */
+	async #recordPosition({ branch, record }: Observed): Promise<void> {
+		const { marks, position } = this.#store.read((view) => ({ marks: readMarks(view), position: readPosition(view) }));
+		const isAhead = record?.position !== undefined && continues(marks, record.position) && position.index > record.position.index;
+		if (branch !== NO_BRANCH && isAhead && !this.#isReplaced(await listBranches(this.#ports.raw))) {
+			await writeArchiverRecord(this.#ports.target, branch, { ...record, position });
 		}
 	}
 
@@ -325,22 +341,24 @@ export class LogArchive {
 	}
 
 	/** After a restore, an old machine may boot alone. It counts as a second cluster only once a quorum has committed an entry. */
-	#isReplaced(branches: readonly Branch[]): boolean {
+	#isReplaced(branches: readonly Pick<Branch, 'id'>[]): boolean {
 		const own = branches.findIndex(({ id }) => id === this.#store.read(readBranchId));
 		return own >= 0 && own < branches.length - 1 && this.#store.state().appliedIndex <= (this.#indexAtStart ?? 0);
 	}
 
 	/** Continues the existing chain, or returns the reason why it cannot. */
 	#continue({ branch, record }: Observed): ChainWriter | string {
+		const marks = this.#store.read(readMarks);
+		const committed = this.#store.state().appliedIndex;
+		const position = branch === NO_BRANCH ? undefined : record?.position;
+		if (position !== undefined && (!continues(marks, position) || committed < position.index)) {
+			const isPruned = position.index <= (marks.findLast(({ followsGap }) => followsGap)?.index ?? 0);
+			return isPruned ? 'the log archive was off for a long time' : BEHIND;
+		}
 		if (record === null || record.chain === null) {
 			return 'no log archive exists yet';
 		}
 		const { name, ...base } = record.chain;
-		const marks = this.#store.read(readMarks);
-		if (branch !== NO_BRANCH && record.position !== undefined && !continues(marks, record.position)) {
-			const isPruned = record.position.index <= (marks.findLast(({ followsGap }) => followsGap)?.index ?? 0);
-			return isPruned ? 'the log archive was off for a long time' : BEHIND;
-		}
 		const { last, proof } = record;
 		if (proof === null) {
 			return 'no archived entry proves that the archive belongs to this cluster';
@@ -349,7 +367,6 @@ export class LogArchive {
 		if (proof.index < readForcedIndex(this.#options.dataDirectory)) {
 			return 'the cluster was recovered from the loss of its quorum';
 		}
-		const committed = this.#store.state().appliedIndex;
 		const found = new CommittedEntries(this.#wal.from(proof.index), proof.index).take(committed, PROOF_BYTES_MAX);
 		if (found === null) {
 			return `this member's WAL no longer contains entry ${proof.index}`;
@@ -483,7 +500,8 @@ export class LogArchive {
 		if (time - this.#prunedAt < PRUNE_MILLISECONDS) {
 			return true;
 		}
-		const kept = await pruneArchive(this.#ports, this.#writer(), { ...this.#options, growing: { chain: own, until } });
+		const { appliedIndex } = this.#store.state();
+		const kept = await pruneArchive(this.#ports, this.#writer(), { ...this.#options, appliedIndex, growing: { chain: own, until } });
 		this.#prunedAt = time;
 		return kept !== undefined && lastRestorableIndex(kept) >= last;
 	}

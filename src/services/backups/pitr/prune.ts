@@ -5,12 +5,14 @@ import { removeLabel, writeLabel } from '../branches/files.ts';
 import { continuesBranch, expiringBranches, type Writer } from '../branches/standing.ts';
 import { isEncryptedName, unencryptedName } from '../targets/encryption.ts';
 import type { OpenedTarget } from '../targets/open.ts';
-import { type Chain, type Coverage, obsoleteOf } from './catalog.ts';
+import { type Chain, type Coverage, obsoleteOf, storedOf } from './catalog.ts';
 import { chainsIn } from './selection.ts';
 
 export interface ArchivePruning {
 	/** The chain that is being written, and its present time. */
 	readonly growing: Coverage;
+	/** The applied index of the member that prunes. */
+	readonly appliedIndex: number;
 	readonly keepMilliseconds: number;
 	/** --backup-interval. */
 	readonly intervalMilliseconds: number;
@@ -18,13 +20,15 @@ export interface ArchivePruning {
 
 /** Returns the growing chain as the target had it, or undefined if it has no base snapshot there. */
 export async function pruneArchive(opened: OpenedTarget, writer: Writer, pruning: ArchivePruning): Promise<Chain | undefined> {
-	const { growing, keepMilliseconds, intervalMilliseconds } = pruning;
+	const { growing, appliedIndex, keepMilliseconds, intervalMilliseconds } = pruning;
 	const content = await readContent(opened);
 	const branches = continuesBranch(content, writer) ? expiringBranches(content, writer.branch, intervalMilliseconds) : [];
 	const chainOf = (name: string): string => parseName(unencryptedName(name))?.chain ?? '';
-	const mayExpire = (chain: string): boolean => branches.includes(branchOf(content, chain));
-	const names = content.archive.filter((name) => isEncryptedName(name) === content.hasKey && mayExpire(chainOf(name))).map(unencryptedName);
 	const all = chainsIn(content, growing);
+	// If this member is cut off from the cluster, another one may have archived later writes.
+	const later = all.filter((chain) => branchOf(content, chain.name) === writer.branch && storedOf(chain).last > appliedIndex);
+	const mayExpire = (chain: string): boolean => branches.includes(branchOf(content, chain)) && !later.some(({ name }) => name === chain);
+	const names = content.archive.filter((name) => isEncryptedName(name) === content.hasKey && mayExpire(chainOf(name))).map(unencryptedName);
 	const chains = all.filter(({ name }) => mayExpire(name));
 	const obsolete = new Set(obsoleteOf(names, { chains, now: growing.until, keepMilliseconds }));
 	for (const name of obsolete) {

@@ -1,5 +1,6 @@
 /** A member that stops cleanly archives the writes that the archiver has left, in whatever state the archiver ended. */
 import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { COMMAND_KIND } from '../../../../../src/protocol/command.ts';
@@ -28,11 +29,23 @@ function openCluster(t, protocolVersion = 6) {
 	machine.command(COMMAND_KIND.publish, encodePublish({ id: 'a', name: 'm1', clientUrls: [], protocolVersion }), ++serial);
 	const warnings: string[] = [];
 	const logger = { ...SILENT, log: (level, message) => level === 'warn' && warnings.push(message) };
-	const open = (member: string, aheadMs: number) => {
+	const open = (member: string, aheadMs: number, dataDirectory = machine.directory) => {
 		const ports = { target, raw: target, now: () => now + aheadMs, monotonic: () => now, logger, random: () => ++serial };
-		return new LogArchive({ ...OPTIONS, member, boot: ++serial, dataDirectory: machine.directory }, ports);
+		return new LogArchive({ ...OPTIONS, member, boot: ++serial, dataDirectory }, ports);
 	};
 	const archiver = open('a', 0);
+	/** Returns a copy of the present disk, and an archiver that starts on it. */
+	const copyDisk = () => {
+		const directory = join(makeTempDirectory('copy'), 'data');
+		machine.store.checkpointNow({ index: machine.state.appliedIndex, term: machine.state.appliedTerm });
+		cpSync(machine.directory, directory, { recursive: true });
+		const copy = { machine: new Machine(directory, 'a1', false), archive: open('a', 0, directory) };
+		t.after(async () => {
+			await copy.archive.close();
+			copy.machine.close();
+		});
+		return copy;
+	};
 	t.after(async () => {
 		await archiver.close();
 		machine.close();
@@ -40,6 +53,9 @@ function openCluster(t, protocolVersion = 6) {
 	const actions = {
 		put: () => machine.command(COMMAND_KIND.put, encodePut(serial), ++serial),
 		beat: () => archiver.beat().then(() => archiver.settled()),
+		wait: () => {
+			now += 2 * HOUR;
+		},
 		stop: () => open('b', 0).close(),
 		'stop with a clock that is ahead': () => open('b', 2 * HOUR).close(),
 	};
@@ -50,7 +66,7 @@ function openCluster(t, protocolVersion = 6) {
 		}
 		return readContent({ target, raw: target });
 	};
-	return { target, machine, warnings, run };
+	return { target, machine, archiver, warnings, run, copyDisk };
 }
 
 /** Lets the archiver do `steps` and no more. The cluster then makes a put, and the other member stops. */
@@ -83,6 +99,43 @@ test('pitr: clean stop: the chain of a stopped member does not hide later revisi
 	// The heartbeat would put the archiver's chain last, but it names that chain only until the next one begins.
 	const [path] = selectPaths({ ...content, heartbeats: [] }, { kind: 'revision', revision: machine.state.revision });
 	assert.equal(path.chunks.at(-1)?.last, machine.state.appliedIndex);
+});
+
+test('pitr: clean stop: an archiver that still runs keeps its role', async (t) => {
+	const { archiver, run } = openCluster(t);
+	await run(['beat', 'put', 'beat', 'put', 'stop', 'beat']);
+	assert.equal(archiver.status.isArchiver, true);
+});
+
+for (const [file, steps] of [
+	['a chunk', ['beat', 'put', 'beat']],
+	['a base snapshot', ['beat']],
+] as const) {
+	test(`pitr: clean stop: disks that return to the state before ${file} of a stop pause the archive`, async (t) => {
+		const { run, copyDisk } = openCluster(t);
+		await run(steps);
+		const { machine, archive } = copyDisk();
+		await run(['put', 'put', 'put', 'stop']);
+		// The archiver resumes before the election, which is what reveals the rollback.
+		await archive.beat();
+		machine.elect(encodeTermMark({ id: '00000000000000bb', unixMilliseconds: 0 }));
+		for (let beat = 0; beat < 6; beat++) {
+			await archive.beat();
+		}
+		assert.match(archive.status.fault, /^backups are paused/);
+	});
+}
+
+test('pitr: clean stop: an archiver that is cut off does not prune the newer snapshot of a stopped member', async (t) => {
+	const { target, machine, run, copyDisk } = openCluster(t);
+	const { archive } = copyDisk();
+	await archive.beat();
+	await archive.settled();
+	await archive.beat();
+	await run(['put', 'stop', 'wait']);
+	await archive.beat();
+	const { chain } = selectLatest(await readContent({ target, raw: target }));
+	assert.equal(lastRestorableIndex(chain), machine.state.appliedIndex);
 });
 
 test('pitr: clean stop: a member starts no chain while a member runs 0.10.0', async (t) => {
