@@ -7,6 +7,7 @@ import { clearVersions } from '../members/versions.ts';
 import { isWritable, readMigration } from '../migration/record.ts';
 import { beginCompaction } from '../mvcc/compaction.ts';
 import type { StoreState } from '../mvcc/store-state.ts';
+import { skipIndexes } from '../v2/event-history.ts';
 import { clearHistory, isMixed, readNextMark, writeNextMark } from './marks.ts';
 
 export interface Ending {
@@ -36,7 +37,7 @@ export function endHistory(view: WriteView, state: StoreState, { index, bumpRevi
 	// During a migration, the store must keep etcd's revisions.
 	if (isWritable(readMigration(view))) {
 		state.isJumpPending ||= bumpRevision === null;
-		skipRevisions(state, bumpRevision ?? 0);
+		skipRevisions(view, state, bumpRevision ?? 0);
 	}
 }
 
@@ -47,17 +48,18 @@ export function jumpSize(revision: number, unixMilliseconds: number): number | n
 }
 
 /** Makes the pending jump. Returns false if the clock cannot be right, in which case a fixed amount is added. */
-export function jump(state: StoreState, unixMilliseconds: number): boolean {
+export function jump(view: WriteView, state: StoreState, unixMilliseconds: number): boolean {
 	const size = jumpSize(state.revision, unixMilliseconds);
-	skipRevisions(state, size ?? BUMP_WITH_WRONG_CLOCK);
+	skipRevisions(view, state, size ?? BUMP_WITH_WRONG_CLOCK);
 	state.isJumpPending = false;
 	return size !== null;
 }
 
 /** The compaction makes clients reload their keys. Without it, a watcher would miss the abandoned writes without an error. */
-function skipRevisions(state: StoreState, count: number): void {
+function skipRevisions(view: WriteView, state: StoreState, count: number): void {
 	if (count > 0) {
 		state.revision += count;
 		beginCompaction(state, state.revision);
+		skipIndexes(view, { count, atLeast: state.revision });
 	}
 }

@@ -35,7 +35,7 @@ export function beginTerm(view: WriteView, state: StoreState, payload: Uint8Arra
 	if (body === null) {
 		return true;
 	}
-	const isClockPlausible = !state.isJumpPending || jump(state, body.unixMilliseconds);
+	const isClockPlausible = !state.isJumpPending || jump(view, state, body.unixMilliseconds);
 	addMark(view, state, body.id, 'term');
 	return isClockPlausible;
 }

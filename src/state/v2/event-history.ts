@@ -154,6 +154,15 @@ export function consumeIndexes(view: WriteView, count: number): void {
 	writeState(view, { ...state, index: state.index + count });
 }
 
+/** Advances the v2 index after a restore, and clears the history, so that watchers of an earlier index get an error and read the keys again. */
+export function skipIndexes(view: WriteView, { count, atLeast }: { readonly count: number; readonly atLeast: number }): void {
+	const state = readState(view);
+	const index = Math.max(state.index + count, atLeast);
+	trimEvents(view, { hi: index, bytes: Number.POSITIVE_INFINITY });
+	addEvent(view, internalEvent(index));
+	writeState(view, { ...state, index });
+}
+
 /** Returns a placeholder event, because watchers rely on a history without gaps. It is marked as a TTL refresh so that no watcher receives it. */
 export function internalEvent(index: number): V2Event {
 	const node = { path: new Uint8Array(0), directory: true, value: null, modifiedIndex: index, createdIndex: index, expiration: 0 };

@@ -3,7 +3,7 @@
  * called segments (layout.ts). The semantics of the v2 API are in tree.ts.
  */
 import { assert, must } from '../../base/assert.ts';
-import { compareBytes, concatBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { compareBytes, concatBytes, copyBytes, EMPTY_BYTES, equalBytes } from '../../base/bytes.ts';
 import { peek, type ReadView, type WriteView } from '../../base/engine.ts';
 import { putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
@@ -42,6 +42,16 @@ export interface Found {
 	readonly ok: true;
 	readonly node: NodeRecord;
 	readonly parent: NodeRecord;
+}
+
+/** True if the tree has a key, a user or the counters of a mutation. The index does not tell, because a restore advances it. */
+export function hasBeenUsed(view: ReadView): boolean {
+	let isUsed = false;
+	view.scan(TREE.v2, EMPTY_BYTES, null, (key) => {
+		isUsed = !equalBytes(key, STATE_KEY);
+		return !isUsed;
+	});
+	return isUsed;
 }
 
 export function readState(view: ReadView): TreeState {

@@ -94,6 +94,23 @@ describe('restores: revisions', () => {
 	});
 });
 
+test('restores: revisions: the v2 index continues above the discarded ones, and a v2 watcher must read again', async (t) => {
+	const member = await startMember();
+	t.after(() => member.kill());
+	const set = async (): Promise<number> => {
+		const response = await fetch(`${member.clientUrl}/v2/keys/key`, { method: 'PUT', body: new URLSearchParams({ value: 'v' }) });
+		return (await response.json()).node.modifiedIndex;
+	};
+	const snapshot = await saveSnapshot(member);
+	await set();
+	const seen = await set();
+	await restoreMember(member, [snapshot], []);
+	const after = await set();
+	assert.ok(after > seen, `index ${after} follows ${seen}`);
+	const watched = await fetch(`${member.clientUrl}/v2/keys/key?wait=true&waitIndex=${seen + 1}`);
+	assert.equal((await watched.json()).errorCode, 401);
+});
+
 test('restores: revisions: a late member makes the same jump, and a second import of one file continues above the first', async () => {
 	await withCluster(3, {}, async (cluster) => {
 		const [m1, m2, late] = cluster.members as [Member, Member, Member];

@@ -15,7 +15,7 @@ import { bootstrap, currentCluster } from '../../../state/members/table.ts';
 import { isWritable, readMigration, writeCredentials, writeMigration } from '../../../state/migration/record.ts';
 import { LEASES, type LeaseRecord } from '../../../state/mvcc/lease-tree.ts';
 import { type StoreState, writeStoreState } from '../../../state/mvcc/store-state.ts';
-import { INDEX_AT_START, readState as readV2State } from '../../../state/v2/nodes.ts';
+import { hasBeenUsed as hasV2BeenUsed } from '../../../state/v2/nodes.ts';
 import { type V2Defaults, writeV2Default, writeV2Forwarding } from '../../../storage/data-dir/v2-default.ts';
 import { BboltFileReader } from '../../../storage/etcd/bbolt/file-reader.ts';
 import { readV2Defaults } from '../../../storage/etcd/import.ts';
@@ -76,7 +76,7 @@ export function restoreToPoint(found: FoundState, options: PitrOptions, ports: R
 		engine.write((view) => bootstrapCluster(view, { ...state }, options));
 		store.checkpointNow(point);
 		// If the target does not have the setting, only a cluster that has used the v2 API gets it back.
-		writeV2Default(dataDirectory, v2?.isServed ?? engine.read(readV2State).index > INDEX_AT_START);
+		writeV2Default(dataDirectory, v2?.isServed ?? engine.read(hasV2BeenUsed));
 		writeV2Forwarding(dataDirectory, v2?.forwards ?? false);
 		beginLog(dataDirectory, { after: point, hardState: { term: point.term, vote: NO_MEMBER, commit: point.index }, entries: [] });
 		return { revision: state.revision, hash, ...point, time, chain, warnings: path.warnings };
