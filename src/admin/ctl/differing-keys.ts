@@ -33,7 +33,7 @@ export async function* differingEntries(
 const EMPTY = new Uint8Array();
 
 /** Iterates key by key over a paginated range. The value after the last key is null. */
-async function* entriesOf(pages: Pages): AsyncGenerator<KeyValue, null, undefined> {
+export async function* entriesOf(pages: Pages): AsyncGenerator<KeyValue, null, undefined> {
 	for await (const page of pages) {
 		yield* page;
 	}

@@ -83,6 +83,18 @@ test('restore: one command brings back a deleted and compacted prefix, no other 
 	await assertNoTemporaryCopy();
 });
 
+test('restore: after a compaction, the command from tail still leaves a key that was deleted later', async () => {
+	await client.put('/app/later/revoked', 'token');
+	const revision = await fill(client, '/app/later/k', 8);
+	await deletePrefix(client, '/app/later/k');
+	await deletePrefix(client, '/app/later/revoked');
+	await client.compact(await client.put('/app/other', 'a later write'));
+	// This waits until the deletions are archived.
+	await succeed('quorate restore --prefix /app/later/ --at 0s', { env });
+	const output = await succeed(`quorate restore --prefix /app/later/ --at-revision ${revision} --only-revisions ${revision + 1} --yes`, { env });
+	assert.match(output, /skip \(other revision\) {2}\+ \/app\/later\/revoked[\s\S]*Restored 8 of 8 keys/);
+});
+
 test('restore: a user of one prefix undoes a mistake from the history, and can read neither the target nor other keys', async () => {
 	const { revision, content } = await deleteByMistake('/app/own/');
 	const user = { env: { ...env, ETCDCTL_USER: 'app:secret' } };

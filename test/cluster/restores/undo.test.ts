@@ -153,3 +153,20 @@ test('restore: if it cannot find the state, it names the cause and the revisions
 		assert.ok(error.includes(`has the revisions ${revision} to ${revision}`), error);
 	}
 });
+
+test('restore: the key of a released lock is not recreated, although its lease is alive', async (t) => {
+	const leases = new LeaseClient(member.clientUrl);
+	t.after(() => leases.close());
+	const { id } = await leases.grant(0xabcn, 600);
+	await leases.put('/locked/lock/abc', id);
+	await leases.put('/locked/service', id);
+	const revision = await member.client.put('/elsewhere', 'v');
+	await deletePrefix(member.client, '/locked/');
+	const output = await succeed(`quorate restore --prefix /locked/ --at-revision ${revision} --yes`, { env });
+	assert.match(output, /skip \(lock\) {2}\+ \/locked\/lock\/abc[\s\S]*Restored 1 of 1 keys/);
+});
+
+test('restore: tail counts back only as far as the history goes', async () => {
+	await member.client.compact(await member.client.put('/recent/key', 'kept'));
+	assert.match(await succeed('quorate ctl tail --from -1000 --count 1 /recent/', { env }), /\/recent\/key/);
+});

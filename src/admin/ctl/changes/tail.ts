@@ -4,7 +4,7 @@ import { hexFromLong, longFromNumber } from '../../../protocol/etcdpb/long-id.ts
 import { numberBetween, optionalArgument, wantsJson } from '../arguments.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { toJsonBytes } from '../display-bytes.ts';
-import { newestRevision } from '../keyspace.ts';
+import { newestRevision, oldestRevision } from '../keyspace.ts';
 import { prefixRange } from '../kv/range.ts';
 import { deletionLines } from '../restore/deletions.ts';
 import { isDeletion, ResumableWatch } from '../resumable-watch.ts';
@@ -28,7 +28,9 @@ export async function tail(context: Context): Promise<void> {
 	// Events have no timestamps. Changes after revision `newest` are shown with their arrival time. Older changes are shown without a time.
 	const newest = await newestRevision(session, range);
 	const requested = numberBetween(flags, 'from', Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
-	const from = requested > 0 ? requested : Math.max(1, newest + 1 + requested);
+	// A start that is counted from the end goes back as far as the history does.
+	const oldest = requested < 0 ? await oldestRevision(session, range) : 1;
+	const from = requested > 0 ? requested : Math.max(oldest, newest + 1 + requested);
 	if (terminal.isTty) {
 		warn(terminal.paint('faint', `Showing changes from revision ${from}. Press Ctrl-C to stop.`));
 	}

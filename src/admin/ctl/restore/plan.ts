@@ -11,15 +11,16 @@ import { INVITATIONS } from '../../../base/invitations.ts';
 import { mvccpb } from '../../../protocol/etcdpb/generated/messages.js';
 import { countFormatter } from '../bars.ts';
 import { showChange } from '../changes/change-lines.ts';
-import { type Context, EXIT, Failure } from '../command.ts';
+import type { Context } from '../command.ts';
 import { differingEntries, type Pages } from '../differing-keys.ts';
 import { Input } from '../input.ts';
-import { type KeyValue, newestRevision, readKeys, readOldKey } from '../keyspace.ts';
+import { type KeyValue, newestRevision, readKeys } from '../keyspace.ts';
 import type { KeyRange } from '../kv/range.ts';
 import { LEASE } from '../methods.ts';
 import { hasSameValue } from '../mirror/comparison.ts';
 import { ProgressBar } from '../progress-bar.ts';
 import { Terminal } from '../terminal.ts';
+import { RevisionFilter } from './revision-filter.ts';
 
 /** Each line of `steps` is a KeyValue in base64. Its mod revision is the one that the key must still have, and its version is 0 for a deletion. */
 export type Plan = { readonly size: number; readonly steps: Input };
@@ -32,6 +33,7 @@ const SKIPPED = {
 	'created since': 'To delete such keys, add --delete.',
 	'deleted since': 'To recreate such keys, omit --keep-missing.',
 	'lease ended': 'Without its lease, such a key would never expire.',
+	lock: 'Such a key would hold a lock or a leadership that no client releases.',
 	'other revision': 'Their last change is outside --only-revisions.',
 } as const;
 /** These keys are left alone. A restored invitation would make its used join token valid again. */
@@ -46,7 +48,8 @@ export async function showPlan(context: Context, range: KeyRange, wanted: Pages)
 	const file = openSync(path, 'wx+', 0o600);
 	// The file now disappears with the process, even after a kill.
 	unlinkSync(path);
-	const actionOf = chooser(context);
+	await using filter = new RevisionFilter(context, range);
+	const actionOf = chooser(context, filter);
 	const counts = new Map<string, number>();
 	const count = (action: string): number => counts.get(action) ?? 0;
 	const progress = new ProgressBar(countFormatter('differences found'), { printsLines: true });
@@ -83,28 +86,15 @@ export async function showPlan(context: Context, range: KeyRange, wanted: Pages)
 }
 
 /** Returns the function that decides what happens to a key. */
-function chooser({ flags, session }: Context): (difference: Difference) => Promise<Action> {
-	const spans = flags.texts('only-revisions').map((text) => {
-		const [, first, last = first] = /^([1-9]\d*)(?:-(\d+))?$/.exec(text) ?? [];
-		if (!(Number(first) <= Number(last))) {
-			throw new Failure(EXIT.badArguments, `--only-revisions=${text}: must be revisions or ascending ranges, such as 120-125,130`);
-		}
-		return { first: Number(first), last: Number(last) };
-	});
-	// A missing key has no mod revision. Only the history shows whether it was deleted after the last range.
-	const isInSpans = async ({ key, before }: Difference): Promise<boolean> =>
-		before === null
-			? readOldKey(session, key, spans.at(-1)?.last ?? 0).then((then) => then === null || then === 'compacted')
-			: spans.some(({ first, last }) => first <= Number(before.mod_revision) && Number(before.mod_revision) <= last);
+function chooser({ flags, session }: Context, filter: RevisionFilter): (difference: Difference) => Promise<Action> {
 	let ttls = new Map<string, Promise<number>>();
 	const hasEnded = async ({ lease = null }: KeyValue): Promise<boolean> => {
 		const readTtl = async (): Promise<number> => Number((await session.call(LEASE.timeToLive, { ID: lease })).message.TTL);
 		ttls = ttls.size < LEASES_CACHED_MAX ? ttls : new Map();
 		return String(lease) !== '0' && (await ttls.getOrInsertComputed(String(lease), readTtl)) < 0;
 	};
-	return async (difference) => {
-		const { before, after } = difference;
-		if (spans.length > 0 && !(await isInSpans(difference))) {
+	return async ({ key, before, after }) => {
+		if (!(await filter.passes(key, before))) {
 			return 'other revision';
 		}
 		if (before === null && flags.isOn('keep-missing')) {
@@ -113,6 +103,22 @@ function chooser({ flags, session }: Context): (difference: Difference) => Promi
 		if (after === null) {
 			return flags.isOn('delete') ? 'delete' : 'created since';
 		}
-		return (await hasEnded(after)) ? 'lease ended' : before === null ? 'create' : flags.isOn('overwrite') ? 'change' : 'changed since';
+		if (await hasEnded(after)) {
+			return 'lease ended';
+		}
+		if (before === null) {
+			return isLockKey(key, after) ? 'lock' : 'create';
+		}
+		return flags.isOn('overwrite') ? 'change' : 'changed since';
 	};
+}
+
+/** etcd's locks and elections name a contender's key after its lease. */
+function isLockKey(key: Uint8Array, { lease }: KeyValue): boolean {
+	return (
+		String(lease) !== '0' &&
+		Buffer.from(key)
+			.toString('latin1')
+			.endsWith(`/${BigInt(String(lease)).toString(16)}`)
+	);
 }
