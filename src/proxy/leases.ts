@@ -1,6 +1,7 @@
 /**
- * Forwards lease keepalives. All clients with the same credentials share one upstream stream. Every renewal is sent, even if another one for the same
- * lease is in flight: a client counts the TTL from its own request, and the earlier renewal may have been executed long before that.
+ * Forwards lease keepalives. All clients with the same credentials share one upstream stream, on which each lease has at most one renewal in flight,
+ * so that a burst cannot delay other leases. Renewals that arrive meanwhile share the next one. They must not share the one in flight: a client counts
+ * the TTL from its own request, and the earlier renewal may have been executed long before that.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { GRPC } from '../base/error-codes.ts';
@@ -49,9 +50,12 @@ interface ClientStream {
 	isHalfClosed: boolean;
 }
 
-interface Renewal {
+/** The renewals of one lease. A client is listed once for each of its requests. */
+interface Renewals {
 	readonly request: Uint8Array;
-	readonly client: ClientStream;
+	/** These get the response to the renewal in flight. */
+	readonly sent: readonly ClientStream[];
+	readonly waiting: ClientStream[];
 }
 
 class KeepAliveLink {
@@ -60,8 +64,8 @@ class KeepAliveLink {
 	readonly #onUnused: () => void;
 	readonly #end = new AbortController();
 	readonly #clients = new Set<ClientStream>();
-	/** The renewals in flight for each lease, oldest first. A response belongs to the oldest one. */
-	readonly #pending = new Map<bigint, Renewal[]>();
+	/** Keyed by the lease ID. */
+	readonly #pending = new Map<bigint, Renewals>();
 	#call: Call | null = null;
 
 	constructor(channel: Channel, metadata: Readonly<Record<string, string>>, onUnused: () => void) {
@@ -98,12 +102,17 @@ class KeepAliveLink {
 			return;
 		}
 		client.inFlight += 1;
-		this.#pending.getOrInsertComputed(decoded.id, () => []).push({ request: bytes, client });
-		this.#call?.write(bytes);
+		const renewals = this.#pending.get(decoded.id);
+		if (renewals === undefined) {
+			this.#send(decoded.id, bytes, [client]);
+		} else {
+			renewals.waiting.push(client);
+		}
 	}
 
-	#renewals(): readonly Renewal[] {
-		return [...this.#pending.values()].flat();
+	#send(id: bigint, request: Uint8Array, clients: readonly ClientStream[]): void {
+		this.#pending.set(id, { request, sent: clients, waiting: [] });
+		this.#call?.write(request);
 	}
 
 	#maybeEnd(client: ClientStream): void {
@@ -126,7 +135,7 @@ class KeepAliveLink {
 		for (let tries = 0; !signal.aborted; tries++) {
 			try {
 				const call = await this.#channel.stream(KEEP_ALIVE, { signal, metadata: this.#metadata });
-				for (const { request } of this.#renewals()) {
+				for (const { request } of this.#pending.values()) {
 					call.write(request);
 				}
 				this.#call = call;
@@ -148,22 +157,24 @@ class KeepAliveLink {
 	#onResponse(response: Uint8Array): void {
 		const id = bigintFromLong(etcdserverpb.LeaseKeepAliveResponse.decode(response).ID);
 		const renewals = this.#pending.get(id);
-		const client = renewals?.shift()?.client;
-		if (renewals?.length === 0) {
-			this.#pending.delete(id);
+		this.#pending.delete(id);
+		if (renewals !== undefined && renewals.waiting.length > 0) {
+			this.#send(id, renewals.request, renewals.waiting);
 		}
-		if (client !== undefined && this.#clients.has(client)) {
-			client.inFlight -= 1;
-			client.stream.send(response);
-			this.#maybeEnd(client);
+		for (const client of renewals?.sent ?? []) {
+			if (this.#clients.has(client)) {
+				client.inFlight -= 1;
+				client.stream.send(response);
+				this.#maybeEnd(client);
+			}
 		}
 	}
 
 	/** Fails the streams of all waiting clients, which then reconnect. */
 	#fail(error: unknown): void {
-		const waiting = new Set(this.#renewals().map(({ client }) => client));
+		const clients = new Set(this.#pending.values().flatMap(({ sent, waiting }) => [...sent, ...waiting]));
 		this.#pending.clear();
-		for (const client of waiting) {
+		for (const client of clients) {
 			failCall({ fail: (code, text) => client.stream.end(code, text) }, error);
 			this.#leave(client);
 		}

@@ -1,6 +1,5 @@
-/** A client counts a lease's TTL from its own renewal, so the proxy must send each one. The server is a mock that decides when to respond. */
+/** A client counts a lease's TTL from its own renewal, so the proxy must not answer it with an earlier one. A mock server decides when to respond. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { Client, credentials, Server, ServerCredentials } from '@grpc/grpc-js';
@@ -19,7 +18,7 @@ function same(bytes: Buffer): Buffer {
 	return bytes;
 }
 
-test('proxy: a renewal is forwarded while an earlier one of the same lease is in flight, and gets its own response', async (context) => {
+test('proxy: the renewals that arrive while one of the same lease is in flight share the next response', async (context) => {
 	const responders: ((response: Buffer) => void)[] = [];
 	const server = new Server();
 	server.register(KEEP_ALIVE, (call) => call.on('data', () => responders.push((response) => call.write(response))), same, same, 'bidi');
@@ -31,14 +30,17 @@ test('proxy: a renewal is forwarded while an earlier one of the same lease is in
 		await proxy.kill();
 		server.forceShutdown();
 	});
-	const responses: Promise<unknown[]>[] = [];
-	for (const count of [1, 2]) {
-		const stream = client.makeBidiStreamRequest(KEEP_ALIVE, same, same).on('error', () => {});
-		responses.push(once(stream, 'data'));
-		stream.write(RENEWAL);
-		await eventually(() => responders.length === count, { what: `renewal ${count} to reach the server` });
+	const responses: Buffer[] = [];
+	const stream = client.makeBidiStreamRequest(KEEP_ALIVE, same, same).on('error', () => {});
+	stream.on('data', (response) => responses.push(response));
+	// The renewal of another lease shows that the proxy has received the earlier ones.
+	for (const request of [RENEWAL, RENEWAL, RENEWAL, Buffer.of(0x08, 8)]) {
+		stream.write(request);
 	}
+	await eventually(() => responders.length === 2, { what: 'a renewal of each lease' });
 	responders[0](responseWith(10));
-	responders[1](responseWith(20));
-	assert.deepEqual((await Promise.all(responses)).flat(), [responseWith(10), responseWith(20)]);
+	await eventually(() => responders.length === 3, { what: 'the next renewal' });
+	responders[2](responseWith(20));
+	await eventually(() => responses.length === 3, { what: 'all responses' });
+	assert.deepEqual(responses, [responseWith(10), responseWith(20), responseWith(20)]);
 });
