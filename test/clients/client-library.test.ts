@@ -190,6 +190,22 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
 		]);
 		assert.deepEqual([result, (await client.get(a))?.text, await client.get(b)], [['mine', null], 'mine', null]);
 	},
+	'a function may reuse its buffer': async (client, name) => {
+		const buffer = new Uint8Array(1);
+		await client.atomically((draft) => {
+			for (const digit of ['1', '2']) {
+				buffer[0] = digit.charCodeAt(0);
+				draft.put(`${name}/${digit}`, buffer);
+			}
+		});
+		assert.equal((await client.get(`${name}/1`))?.text, '1');
+	},
+	'a function cannot give its put a TTL': async (client, name) => {
+		await assert.rejects(
+			client.atomically((draft) => draft.put(name, 'x', { ttlSeconds: 5 })),
+			/has only the option lease, got ttlSeconds/,
+		);
+	},
 	'compacted reads make a function run again': async (client, name) => {
 		let attempts = 0;
 		await client.atomically(async (draft) => {

@@ -2,7 +2,7 @@
 import { wait } from './backoff.ts';
 import { Entry } from './entry.ts';
 import { CompactedError } from './errors.ts';
-import { type Key, keyFrom, type Value } from './keys.ts';
+import { bytesFrom, type Key, keyFrom, type Value } from './keys.ts';
 import { type Listing, list } from './reading.ts';
 import type { RequestOptions, Requests } from './requests.ts';
 import { GRPC, RpcError } from './rpc-error.ts';
@@ -73,9 +73,13 @@ class Attempt implements Draft {
 		return (await read.listing).entries[0] ?? null;
 	}
 
-	put(given: Key, value: Value, { lease }: Pick<PutSettings, 'lease'> = {}): void {
+	put(given: Key, value: Value, { lease, ...others }: Pick<PutSettings, 'lease'> = {}): void {
 		const key = this.#checked(given);
-		this.#writes.set(key.join(), { key, put: putFrom(key, value, lease === undefined ? {} : { lease }) });
+		const [unknown] = Object.keys(others);
+		if (unknown !== undefined) {
+			throw new TypeError(`a put in a transaction function has only the option lease, got ${unknown}`);
+		}
+		this.#writes.set(key.join(), { key, put: putFrom(key, new Uint8Array(bytesFrom(value, 'value')), lease === undefined ? {} : { lease }) });
 	}
 
 	delete(given: Key): void {
@@ -113,6 +117,7 @@ class Attempt implements Draft {
 		if (this.#isEnded) {
 			throw new TypeError('the transaction has ended: await every step inside its function');
 		}
-		return keyFrom(key);
+		// Keys and values are copied, because the caller may reuse its buffer before the commit.
+		return new Uint8Array(keyFrom(key));
 	}
 }

@@ -41,7 +41,7 @@ async function* statesOf(
 	const entries = new Map<string, Entry>();
 	const isSameAt = async (revision: number): Promise<boolean> =>
 		differences(entries, await list(requests, keys, { revision, signal: span.signal, timeoutMs: Number.POSITIVE_INFINITY })).length === 0;
-	void age.checkUntil(span.signal, range.key);
+	void age.checkUntil(span.signal, range, entries);
 	try {
 		for (let within = timeoutMs; ; within = Number.POSITIVE_INFINITY) {
 			const began = now();

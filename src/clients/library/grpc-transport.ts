@@ -78,7 +78,7 @@ export class GrpcTransport implements Transport {
 		// With `hasleader`, a partitioned member rejects the request at once.
 		const check = request.linearizable ? { metadata: { hasleader: 'true' }, keepsEndpoint: true } : {};
 		const response = await send(this.#channel, 'Cluster/MemberList', request, { ...options, ...check }).catch(async (error: unknown) => {
-			if (request.linearizable && (isLeaderless(error) || (error instanceof RpcError && error.code === GRPC.deadlineExceeded))) {
+			if (request.linearizable && (isLeaderless(error) || isTimeout(error))) {
 				await this.#moveToLeader();
 			}
 			throw error;
@@ -113,6 +113,11 @@ export class GrpcTransport implements Transport {
 		const better = await learned.betterThan(this.#channel.endpoint);
 		this.#channel.use(learned.startingAt(better ?? this.#channel.endpoint));
 	}
+}
+
+/** A member that lags behind its leader reports a timeout itself. */
+function isTimeout(error: unknown): boolean {
+	return error instanceof RpcError && (error.code === GRPC.deadlineExceeded || error.message.startsWith('etcdserver: request timed out'));
 }
 
 async function send<M extends Method>(

@@ -40,6 +40,7 @@ export interface RangeRequest extends WireRange {
 	readonly serializable?: boolean;
 	readonly keys_only?: boolean;
 	readonly count_only?: boolean;
+	readonly min_mod_revision?: number;
 	readonly max_create_revision?: number;
 }
 
