@@ -10,6 +10,7 @@ import { parseObject } from '../../base/json.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { MEMBER_IDENTITY } from '../../state/auth/identity.ts';
+import { readMarks } from '../../state/history/marks.ts';
 import { rangeOf } from '../../state/mvcc/operations.ts';
 import { readRange } from '../../state/mvcc/range.ts';
 import { decodeKeyValue } from '../../state/mvcc/stored-key-value.ts';
@@ -46,7 +47,8 @@ export function joinRoute(context: ServiceContext, ports: JoinPorts): HttpRoute 
 		} else if (request.method === 'GET') {
 			sendAuthority(keys, id, response);
 		} else {
-			admit(keys, { id, ...ports }, request, response);
+			const restoredRevision = (): number => context.worker.reader.read(readMarks).findLast(({ reason }) => reason === 'restore')?.revision ?? 0;
+			admit(keys, { id, restoredRevision, ...ports }, request, response);
 		}
 	});
 }
@@ -66,6 +68,8 @@ function sendAuthority(keys: LocalKv, id: string, response: ServerResponse): voi
 
 interface JoinRequest extends JoinPorts {
 	readonly id: string;
+	/** The revision that the last restore brought back. The token of an invitation up to it may have been used after the backup. */
+	readonly restoredRevision: () => number;
 }
 
 function admit(keys: LocalKv, join: JoinRequest, request: IncomingMessage, response: ServerResponse): void {
@@ -88,7 +92,8 @@ function admit(keys: LocalKv, join: JoinRequest, request: IncomingMessage, respo
 				return;
 			}
 			keys.txn({ success: [{ request_delete_range: { key: keyOf(id), prev_kv: true } }] }, ({ responses }) => {
-				const [taken] = responses?.[0]?.response_delete_range?.prev_kvs ?? [];
+				const deleted = responses?.[0]?.response_delete_range?.prev_kvs ?? [];
+				const taken = deleted.find(({ mod_revision }) => Number(mod_revision) > join.restoredRevision());
 				logger.log('info', taken === undefined ? 'rejected a used or expired join token' : 'a join token was used', {
 					'remote-addr': addressOf(request.socket),
 				});

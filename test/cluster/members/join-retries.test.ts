@@ -1,6 +1,6 @@
 /** A join that has failed can be tried again. */
 // Tier: extended
-// Needs: linux, gcc
+// Needs: linux, gcc, etcdctl
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -8,6 +8,7 @@ import { dataFolder } from '../../support/data-folder.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startCluster } from '../../support/members/cluster.ts';
 import { joiningMember, MemberCommand } from '../../support/members/member-commands.ts';
+import { restoreMember, saveSnapshot } from '../../support/members/restore-member.ts';
 import { DiskFaults } from '../../support/storage/disk-faults.ts';
 
 /** Members reject changes of the membership during their first seconds. */
@@ -43,6 +44,17 @@ test('cluster: join retries: a token stays valid if the data directory is unusab
 	rmSync(addresses.dataDir);
 	await cluster.adopt(member);
 	assert.equal(await eventually(() => member.client.get('key'), { what: 'the new member to serve' }), 'value');
+});
+
+test('cluster: join retries: a token ends at a restore, because it may have been used since the backup', async (t) => {
+	const cluster = await startCluster(1, OPTIONS);
+	t.after(() => cluster.destroy());
+	const leader = await cluster.leader();
+	const addresses = await cluster.address('m2');
+	const urls = ['--peer-urls', addresses.peerUrl, '--client-urls', addresses.clientUrl];
+	const joinArgs = await new MemberCommand(['add', 'm2', '--join', ...urls], { ETCDCTL_ENDPOINTS: leader.clientUrl }).joinArgs();
+	await restoreMember(leader, [await saveSnapshot(leader)], []);
+	await assert.rejects(joiningMember(addresses, joinArgs).start(), /already used or has expired/);
 });
 
 test("cluster: join retries: an interrupted rebuild recommends a command with the member's addresses", async (t) => {
