@@ -84,7 +84,7 @@ export const CASES = {
 	iops: {
 		systems: COMPARED,
 		volume: {},
-		prepare: age(500 * 15),
+		prepare: age({ rate: 500, seconds: 15 }),
 		steps: { busy: throttled(USUAL, compacting({ rate: 500 }, { seconds: 15, cycles: 1 })), quiet: throttled(SLOW, mixFor({ rate: 10 }, 30)) },
 	},
 	'fast-one': { ...FAST_DISK, prepare: load('mix@full', 6) },

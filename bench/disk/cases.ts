@@ -38,7 +38,7 @@ export const CASES = {
 } as const satisfies Readonly<Record<string, Case>>;
 
 function steady(limit: DiskLimit, { rate, ...cycles }: Cycles & { readonly rate: number }): Case {
-	return { ...AGED, prepare: age(rate * cycles.seconds), steps: { mix: throttled(limit, compacting({ rate }, cycles)) } };
+	return { ...AGED, prepare: age({ rate, seconds: cycles.seconds }), steps: { mix: throttled(limit, compacting({ rate }, cycles)) } };
 }
 
 async function backup(session: Session): Promise<Measured> {

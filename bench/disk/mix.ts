@@ -32,16 +32,19 @@ const SETTLE_MS = 3_000;
 const POLL_MS = 50;
 const STALL_REPORT = 'storage is stalled';
 
-/** Scatters the store's free pages, as a long life does. It then leaves the history of this many requests for the first compaction. */
-export function age(requests = 0): Step<void> {
+/**
+ * Scatters the store's free pages, as a long life does. It then leaves the history of one interval for the first compaction, and waits until that
+ * interval has passed. quorate paces a sweep by the time since the previous compaction, so the first one would otherwise be many times too fast.
+ */
+export function age({ rate, seconds }: { readonly rate: number; readonly seconds: number } = { rate: 0, seconds: 0 }): Step<void> {
 	return async (session, scale) => {
 		await session.driver.run({ mode: 'fill-mix' });
 		for (let round = 0; round < AGING.rounds; round++) {
 			await writeHistory(session, AGING.revisions * scale);
 			await session.member.compact({ physical: true });
 		}
-		await writeHistory(session, WRITE_SHARE * requests * scale);
-		await pause(SETTLE_MS);
+		const written = writeHistory(session, WRITE_SHARE * rate * seconds * scale).then(() => pause(SETTLE_MS));
+		await Promise.all([written, pause(1_000 * seconds * scale)]);
 	};
 }
 
