@@ -131,7 +131,7 @@ function refuseExisting(directory: string, names: readonly string[]): void {
 	if (existing !== undefined) {
 		throw new FatalError(
 			'bad_config',
-			`${join(directory, existing)} already exists, and pki never overwrites it: to extend a certificate, run quorate pki renew NAME`,
+			`${join(directory, existing)} already exists, and pki never overwrites it: to extend a certificate, run quorate pki renew NAME. To replace it, first move its .crt and .key files away`,
 		);
 	}
 }

@@ -35,7 +35,7 @@ export async function createAuthority(directory: string, { name, years }: Pick<C
 export async function makeCertificate(authority: CertifiedKey, { use, name, hosts, years }: CertificateOrder): Promise<CertifiedKey> {
 	const { issueCertificate } = await import('../../net/tls/x509-library.ts');
 	const purposes = use === 'member' ? (['server', 'client'] as const) : (['client'] as const);
-	const subject = { commonName: use === 'proxy' ? '' : name, isClientOnly: use !== 'member' && hosts.length > 0 };
+	const subject = { commonName: use === 'proxy' ? '' : name, isClientOnly: use !== 'member' };
 	return issueCertificate(authority, { ...subject, hosts, purposes, ...validFor(years ?? CERTIFICATE_YEARS) });
 }
 

@@ -126,7 +126,7 @@ export async function renew(directory: string, certificate: string, { years, hos
 		notBefore: wanted.notBefore,
 		notAfter,
 		...(hosts === undefined ? {} : { hosts }),
-		isClientOnly: !isForServers(old) && (hosts ?? old.subjectAltName) !== undefined,
+		isClientOnly: !isForServers(old),
 	});
 	// Prefer the name recorded in issued.jsonl, because a proxy's certificate has no common name.
 	const noted = readIssued(directory).findLast(({ serial }) => serial === normalizeSerial(old.serialNumber));

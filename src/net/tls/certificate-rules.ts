@@ -16,7 +16,7 @@ export interface Lookups {
 }
 
 export const NO_ALTERNATIVE_NAME = 'the certificate has no subject alternative name';
-/** The organizational unit of a client certificate from `quorate pki` that lists addresses. Without it, those would admit its holder as a peer. */
+/** The organizational unit of a client certificate from `quorate pki`. Without it, the addresses that it lists would admit its holder as a peer. */
 export const CLIENT_ONLY_UNIT = 'quorate client';
 const SERVER_USAGE = '1.3.6.1.5.5.7.3.1';
 

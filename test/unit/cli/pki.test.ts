@@ -114,3 +114,9 @@ test('cli: pki: a renewal marks a client certificate of 0.10.0 that lists addres
 	const marks = issued.map(({ cert }) => isClientOnly(new X509Certificate(readFileSync(cert))));
 	assert.deepEqual(marks, [false, true]);
 });
+
+test('cli: pki: a client certificate without addresses is marked too, because a member may skip their verification', async () => {
+	const pki = await TestPki.make();
+	await runPki(['issue', 'client', 'app', '--dir', pki.directory]);
+	assert.equal(isClientOnly(new X509Certificate(readFileSync(join(pki.directory, 'app.crt')))), true);
+});
