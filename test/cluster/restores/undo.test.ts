@@ -166,6 +166,33 @@ test('restore: the key of a released lock is not recreated, although its lease i
 	assert.match(output, /skip \(lock\) {2}\+ \/locked\/lock\/abc[\s\S]*Restored 1 of 1 keys/);
 });
 
+test('restore: --delete leaves the key of a lock that was acquired since', async (t) => {
+	const leases = new LeaseClient(member.clientUrl);
+	t.after(() => leases.close());
+	const revision = await member.client.put('/held/config', 'v');
+	await leases.put('/held/lock/abd', (await leases.grant(0xabdn, 600)).id);
+	const output = await succeed(`quorate restore --prefix /held/ --at-revision ${revision} --delete --yes`, { env });
+	assert.match(output, /skip \(lock\) {2}- \/held\/lock\/abd[\s\S]*Nothing was written/);
+});
+
+test('restore: a key that is named after its lease is restored by its name', async (t) => {
+	const leases = new LeaseClient(member.clientUrl);
+	t.after(() => leases.close());
+	await leases.put('/named/abe', (await leases.grant(0xaben, 600)).id);
+	const revision = await member.client.put('/elsewhere', 'v');
+	await deletePrefix(member.client, '/named/');
+	assert.match(await succeed(`quorate restore /named/abe --at-revision ${revision} --yes`, { env }), /Restored 1 of 1 keys/);
+});
+
+test('restore: --only-revisions leaves a key that was deleted before them', async () => {
+	await member.client.put('/earlier/a', 'v');
+	const revision = await member.client.put('/earlier/b', 'v');
+	await deletePrefix(member.client, '/earlier/a');
+	await deletePrefix(member.client, '/earlier/b');
+	const output = await succeed(`quorate restore --prefix /earlier/ --at-revision ${revision} --only-revisions ${revision + 2} --yes`, { env });
+	assert.match(output, /skip \(other revision\) {2}\+ \/earlier\/a[\s\S]*Restored 1 of 1 keys/);
+});
+
 test('restore: tail counts back only as far as the history goes', async () => {
 	await member.client.compact(await member.client.put('/recent/key', 'kept'));
 	assert.match(await succeed('quorate ctl tail --from -1000 --count 1 /recent/', { env }), /\/recent\/key/);

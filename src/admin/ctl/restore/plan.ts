@@ -33,7 +33,7 @@ const SKIPPED = {
 	'created since': 'To delete such keys, add --delete.',
 	'deleted since': 'To recreate such keys, omit --keep-missing.',
 	'lease ended': 'Without its lease, such a key would never expire.',
-	lock: 'Such a key would hold a lock or a leadership that no client releases.',
+	lock: 'A key that is named after its lease holds a lock or a leadership. To restore one anyway, name it without --prefix.',
 	'other revision': 'Their last change is outside --only-revisions.',
 } as const;
 /** These keys are left alone. A restored invitation would make its used join token valid again. */
@@ -94,22 +94,22 @@ function chooser({ flags, session }: Context, filter: RevisionFilter): (differen
 		return String(lease) !== '0' && (await ttls.getOrInsertComputed(String(lease), readTtl)) < 0;
 	};
 	return async ({ key, before, after }) => {
+		if (before === null && flags.isOn('keep-missing')) {
+			return 'deleted since';
+		}
 		if (!(await filter.passes(key, before))) {
 			return 'other revision';
 		}
-		if (before === null && flags.isOn('keep-missing')) {
-			return 'deleted since';
+		if (after !== null && (await hasEnded(after))) {
+			return 'lease ended';
+		}
+		if (flags.isOn('prefix') && [before, after].some((kv) => kv !== null && isLockKey(key, kv))) {
+			return 'lock';
 		}
 		if (after === null) {
 			return flags.isOn('delete') ? 'delete' : 'created since';
 		}
-		if (await hasEnded(after)) {
-			return 'lease ended';
-		}
-		if (before === null) {
-			return isLockKey(key, after) ? 'lock' : 'create';
-		}
-		return flags.isOn('overwrite') ? 'change' : 'changed since';
+		return before === null ? 'create' : flags.isOn('overwrite') ? 'change' : 'changed since';
 	};
 }
 
