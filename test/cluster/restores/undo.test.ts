@@ -184,15 +184,6 @@ test('restore: a key that is named after its lease is restored by its name', asy
 	assert.match(await succeed(`quorate restore /named/abe --at-revision ${revision} --yes`, { env }), /Restored 1 of 1 keys/);
 });
 
-test('restore: --only-revisions leaves a key that was deleted before them', async () => {
-	await member.client.put('/earlier/a', 'v');
-	const revision = await member.client.put('/earlier/b', 'v');
-	await deletePrefix(member.client, '/earlier/a');
-	await deletePrefix(member.client, '/earlier/b');
-	const output = await succeed(`quorate restore --prefix /earlier/ --at-revision ${revision} --only-revisions ${revision + 2} --yes`, { env });
-	assert.match(output, /skip \(other revision\) {2}\+ \/earlier\/a[\s\S]*Restored 1 of 1 keys/);
-});
-
 test('restore: tail counts back only as far as the history goes', async () => {
 	await member.client.compact(await member.client.put('/recent/key', 'kept'));
 	assert.match(await succeed('quorate ctl tail --from -1000 --count 1 /recent/', { env }), /\/recent\/key/);

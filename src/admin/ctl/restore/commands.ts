@@ -25,7 +25,7 @@ quorate restore /app/cfg/limits --at 2027-01-08T03:00:04Z --overwrite`,
 		{
 			name: 'only-revisions',
 			type: 'strings',
-			help: 'touch only the keys that were deleted or last changed in these revisions, such as 120-125,130',
+			help: 'touch only the keys that were last changed in these revisions, such as 120-125,130, and missing keys that did not exist at the last of them',
 		},
 		{ name: 'overwrite', type: 'bool', help: 'also restore the keys that have been changed since' },
 		{ name: 'prefix', type: 'bool', help: 'restore all keys that begin with the argument' },

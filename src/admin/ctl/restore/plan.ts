@@ -33,7 +33,7 @@ const SKIPPED = {
 	'created since': 'To delete such keys, add --delete.',
 	'deleted since': 'To recreate such keys, omit --keep-missing.',
 	'lease ended': 'Without its lease, such a key would never expire.',
-	lock: 'A key that is named after its lease holds a lock or a leadership. To restore one anyway, name it without --prefix.',
+	lock: 'Changing a key that is named after its lease could break a lock or an election. If it belongs to neither, name it without --prefix.',
 	'other revision': 'Their last change is outside --only-revisions.',
 } as const;
 /** These keys are left alone. A restored invitation would make its used join token valid again. */

@@ -1,6 +1,6 @@
 /**
  * Implements --only-revisions, which limits a restore to the keys whose last change has one of the given revisions. A missing key has no mod
- * revision, so it passes if it existed before the first of them, and not at the last.
+ * revision, so it passes unless it still existed at the last of them.
  */
 import { type Context, EXIT, Failure } from '../command.ts';
 import { entriesOf, type Pages } from '../differing-keys.ts';
@@ -10,12 +10,17 @@ import { textOfError } from '../session.ts';
 import { readTarget } from './target.ts';
 
 export class RevisionFilter {
+	readonly #context: Context;
+	readonly #range: KeyRange;
 	readonly #spans: readonly { readonly first: number; readonly last: number }[];
-	/** Null if that is the state that is being restored, which has every missing key. */
-	readonly #before: PastKeys | null;
-	readonly #atEnd: PastKeys;
+	/** The keys at the last revision, which are read only if a key is missing. */
+	#keys: ReturnType<typeof entriesOf> | null = null;
+	/** The first of them that is not below the latest missing key, or null if there is none. */
+	#next: KeyValue | null = null;
 
 	constructor(context: Context, range: KeyRange) {
+		this.#context = context;
+		this.#range = range;
 		this.#spans = context.flags.texts('only-revisions').map((text) => {
 			const [, first, last = first] = /^([1-9]\d*)(?:-(\d+))?$/.exec(text) ?? [];
 			if (!(Number(first) <= Number(last))) {
@@ -23,11 +28,6 @@ export class RevisionFilter {
 			}
 			return { first: Number(first), last: Number(last) };
 		});
-		const before = this.#spans.reduce((lowest, { first }) => Math.min(lowest, first), Number.POSITIVE_INFINITY) - 1;
-		const end = this.#spans.reduce((highest, { last }) => Math.max(highest, last), 0);
-		const isRestored = before === 0 || before === Number(context.flags.text('at-revision'));
-		this.#before = isRestored ? null : new PastKeys(context, range, before);
-		this.#atEnd = new PastKeys(context, range, end);
 	}
 
 	/** Must be called in key order. `current` is null if the key is missing. */
@@ -36,40 +36,19 @@ export class RevisionFilter {
 			return true;
 		}
 		if (current === null) {
-			return !(await this.#atEnd.has(key)) && (this.#before === null || (await this.#before.has(key)));
+			return !(await this.#existedAtEnd(key));
 		}
 		const modified = Number(current.mod_revision);
 		return this.#spans.some(({ first, last }) => first <= modified && modified <= last);
 	}
 
 	async [Symbol.asyncDispose](): Promise<void> {
-		await Promise.all([this.#before?.close(), this.#atEnd.close()]);
-	}
-}
-
-/** The keys at one revision, from the store's history or the backup target. They are read only as far as they are needed. */
-class PastKeys {
-	readonly #context: Context;
-	readonly #range: KeyRange;
-	readonly #revision: number;
-	#keys: ReturnType<typeof entriesOf> | null = null;
-	/** The first key that is not below the last one that was asked for, or null if there is none. */
-	#next: KeyValue | null = null;
-
-	constructor(context: Context, range: KeyRange, revision: number) {
-		this.#context = context;
-		this.#range = range;
-		this.#revision = revision;
-	}
-
-	async close(): Promise<void> {
 		await this.#keys?.return(null);
 	}
 
-	/** Must be called in key order. */
-	async has(key: Uint8Array): Promise<boolean> {
+	async #existedAtEnd(key: Uint8Array): Promise<boolean> {
 		if (this.#keys === null) {
-			this.#keys = entriesOf(await this.#read());
+			this.#keys = entriesOf(await this.#readAtEnd());
 			this.#next = (await this.#keys.next()).value;
 		}
 		while (this.#next?.key && Buffer.compare(this.#next.key, key) < 0) {
@@ -78,9 +57,9 @@ class PastKeys {
 		return this.#next?.key ? Buffer.compare(this.#next.key, key) === 0 : false;
 	}
 
-	async #read(): Promise<Pages> {
+	async #readAtEnd(): Promise<Pages> {
 		const { session } = this.#context;
-		const revision = this.#revision;
+		const revision = this.#spans.reduce((highest, { last }) => Math.max(highest, last), 0);
 		if ((await readOldKey(session, this.#range.key, revision)) !== 'compacted') {
 			return readKeys(session, this.#range, { revision, keysOnly: true });
 		}
