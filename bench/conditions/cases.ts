@@ -1,12 +1,14 @@
 /** The cases of `bench -- conditions`. */
 import type { Shape } from '../../test/support/network/packet-network.ts';
 import { requireCpuLimits } from '../../test/support/processes/cpu-limits.ts';
+import { CASES as DISK_CASES } from '../disk/cases.ts';
 import { age, compacting, mixFor, SLOW, throttled, USUAL } from '../disk/mix.ts';
 import { cutOff, KILL } from '../leadership/failover.ts';
 import type { Case } from '../runner/case.ts';
 import { leaderFails } from '../runner/failover.ts';
 import { compacted, getBesideWriters, load, onDisk, onLinks, requests, restarted, warmKeys } from '../runner/steps.ts';
 import { COMPARED, RELEASES } from '../runner/systems.ts';
+import { publishedOrdinaryCase } from '../suite/ordinary.ts';
 import { cachedAndEvicted } from './evicted-wal.ts';
 import { catchUp, healPartition, NEARBY, SHORT_LOG } from './faults.ts';
 import { onSlowCores, SLOW_LOADS, warmEveryWorker } from './slow-cores.ts';
@@ -22,6 +24,7 @@ const FAST_DISK = {
 } as const;
 
 export const CASES = {
+	ordinary: publishedOrdinaryCase(),
 	loss: {
 		...NETWORK,
 		systems: COMPARED,
@@ -87,6 +90,7 @@ export const CASES = {
 		prepare: age({ rate: 500, seconds: 15 }),
 		steps: { busy: throttled(USUAL, compacting({ rate: 500 }, { seconds: 15, cycles: 1 })), quiet: throttled(SLOW, mixFor({ rate: 10 }, 30)) },
 	},
+	'few-iops': { ...DISK_CASES['one-member'], systems: COMPARED },
 	'fast-one': { ...FAST_DISK, prepare: load('mix@full', 6) },
 	'fast-three': { ...FAST_DISK, members: 3, hasTls: true, prepare: load('mix@full', 10) },
 	moderate: {

@@ -20,6 +20,30 @@ const FULL_LOAD: readonly Figure[] = ['throughput', 'writeP99', 'cpu', 'memory']
 
 export const SECTIONS: readonly Section[] = [
 	{
+		title: 'The leader at ordinary load',
+		rows: [
+			{
+				step: 'ordinary/warm-put',
+				conditions: 'Three members, fast disk, 100 puts/s after a warm-up',
+				figures: ['writeP50', 'cpu'],
+				headline: ['writeP50', 'Median write at the leader of three members, at 100 requests per second'],
+			},
+			{
+				step: 'ordinary/warm-get',
+				conditions: 'The same with gets',
+				figures: ['getP50', 'cpu'],
+				headline: ['getP50', 'Median linearizable read at that leader'],
+			},
+			{
+				step: 'ordinary/fresh-put',
+				conditions: 'Three members, fast disk, 10 puts/s, 15 s after the start',
+				figures: ['writeP50'],
+				headline: ['writeP50', 'Median write at that leader just after the start, at 10 requests per second'],
+			},
+			{ step: 'ordinary/fresh-get', conditions: 'The same with gets', figures: ['getP50'] },
+		],
+	},
+	{
 		title: 'Disks with latency',
 		rows: [
 			{ step: 'disk-mix/2ms', conditions: 'One member, 2 ms disk, the mix at 500/s', figures: WRITES },
@@ -35,6 +59,11 @@ export const SECTIONS: readonly Section[] = [
 				conditions: 'One member, 3,000 IOPS, the mix at 500/s during a compaction',
 				figures: [...WRITES, 'deviceWrites'],
 				headline: ['writeP99', 'Write p99 during a compaction, on a disk with 3,000 IOPS'],
+			},
+			{
+				step: 'few-iops/mix',
+				conditions: 'One member, 500 IOPS, the mix at 100/s with a compaction each minute',
+				figures: [...WRITES, 'deviceWrites'],
 			},
 			{ step: 'iops/quiet', conditions: 'One member, 500 IOPS, the mix at 10/s', figures: [...WRITES, 'deviceWrites'] },
 		],
@@ -92,12 +121,7 @@ export const SECTIONS: readonly Section[] = [
 			{ step: 'values/large-put', conditions: 'One member, fast disk, four writers of 256 KiB values', figures: ['throughput'] },
 			{ step: 'fast-three/full-mix', conditions: 'Three members with TLS, fast disk, the mix at full load', figures: FULL_LOAD },
 			{ step: 'fast-three/lone-writer', conditions: 'Three members with TLS, fast disk, a lone writer', figures: ['throughput'] },
-			{
-				step: 'moderate/mix',
-				conditions: 'Three members with TLS, fast disk, the mix at 500/s',
-				figures: WRITES,
-				headline: ['writeP50', 'Median write at 500 requests per second, with three members on the two cores'],
-			},
+			{ step: 'moderate/mix', conditions: 'Three members with TLS, fast disk, the mix at 500/s', figures: WRITES },
 			{ step: 'moderate/restart', conditions: 'Three members with TLS, fast disk, the mix at 300/s for 10 s after all restart', figures: WRITES },
 		],
 	},

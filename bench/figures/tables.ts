@@ -15,8 +15,7 @@ export interface RecordedCase extends Samples {
 }
 
 export const PAGE = 'docs/reference/performance.md';
-const VERDICTS = ['Gains', 'Similar', 'Uncertain', 'Losses'] as const;
-/** A smaller median ratio counts as similar. A larger one is uncertain if the runs disagree about which system is better. */
+/** The systems are similar if no run differs by this factor. Otherwise, all runs must agree about which is better. */
 const SIMILAR_FACTOR = 1.1;
 const CHARTED = [
 	{ step: 'distance/leader-put', figure: 'writeP50', label: 'put at the leader' },
@@ -26,7 +25,7 @@ const CHARTED = [
 ] as const;
 const CHARTED_PANEL = 'Median latency in ms, 20 ms RTT between members';
 
-/** The README's table. The ratios of `own` to etcd decide whether a row is a gain or a loss. */
+/** The README's table. The ratios of `own` to etcd decide whether a row is better or worse. */
 export function headlineLines(runs: Samples): readonly string[] {
 	const rows = SECTIONS.flatMap(({ title, rows }) =>
 		rows.flatMap(({ step, headline }) => {
@@ -37,13 +36,10 @@ export function headlineLines(runs: Samples): readonly string[] {
 			const unit = FIGURES[figure][1].replace(/^\w/, ' $&');
 			const link = `[${label}](${PAGE}#${title.toLowerCase().replaceAll(' ', '-')})`;
 			const medians = ['etcd', 'own'].map((system) => `${showNumber(medianOf(runs, step, figure, system))}${unit}`);
-			return [{ verdict: verdictOf(runs, step, figure), cells: [link, ...medians] }];
+			return [[link, ...medians, verdictOf(runs, step, figure)]];
 		}),
 	);
-	const sorted = VERDICTS.flatMap((verdict) =>
-		rows.filter((row) => row.verdict === verdict).map(({ cells }, i) => [i === 0 ? `**${verdict}**` : '', ...cells]),
-	);
-	return table(['', 'Measurement', 'etcd', 'quorate'], sorted);
+	return table(['Measurement', 'etcd', 'quorate', 'quorate is'], rows);
 }
 
 export function sectionLines(runs: Samples): readonly string[] {
@@ -93,16 +89,16 @@ function cellsOf(runs: Samples, { step, conditions, figures }: Row): readonly (r
 	return rows.map((row, i) => [i === 0 ? conditions : '', ...row]);
 }
 
-function verdictOf(runs: Samples, step: string, figure: Figure): (typeof VERDICTS)[number] {
+function verdictOf(runs: Samples, step: string, figure: Figure): string {
 	const ratios = ratiosOf(runs, { step, figure, system: 'own' }, { step, figure, system: 'etcd' });
-	const { min, median, max } = spread(figure === 'throughput' ? ratios : ratios.map((ratio) => 1 / ratio));
-	if (median >= SIMILAR_FACTOR) {
-		return min > 1 ? 'Gains' : 'Uncertain';
+	const { min, max } = spread(figure === 'throughput' ? ratios : ratios.map((ratio) => 1 / ratio));
+	if (min > 1 / SIMILAR_FACTOR && max < SIMILAR_FACTOR) {
+		return 'similar';
 	}
-	if (median <= 1 / SIMILAR_FACTOR) {
-		return max < 1 ? 'Losses' : 'Uncertain';
+	if (min > 1) {
+		return '**better**';
 	}
-	return 'Similar';
+	return max < 1 ? '**worse**' : 'too noisy to tell';
 }
 
 export function medianOf(runs: Samples, step: string, figure: Figure, system: string): number {

@@ -2,9 +2,9 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Command } from '../../test/support/loads/driver.ts';
 import type { Figure } from '../harness/sample.ts';
-import type { Case, Step } from '../runner/case.ts';
+import { type Case, RUNS, type Step } from '../runner/case.ts';
 import { guarding, inOrder, KEYS, requests } from '../runner/steps.ts';
-import { RELEASES } from '../runner/systems.ts';
+import { COMPARED, RELEASES } from '../runner/systems.ts';
 import { RUNS_MIN } from './regressions.ts';
 
 interface Request {
@@ -12,9 +12,12 @@ interface Request {
 	readonly figures: readonly Figure[];
 }
 
-const V3_REQUESTS: Readonly<Record<string, Request>> = {
+const PUBLISHED_REQUESTS: Readonly<Record<string, Request>> = {
 	put: { command: { mode: 'put' }, figures: ['writeP50', 'cpu'] },
 	get: { command: { mode: 'get' }, figures: ['getP50', 'cpu'] },
+};
+const V3_REQUESTS: Readonly<Record<string, Request>> = {
+	...PUBLISHED_REQUESTS,
 	txn: { command: { mode: 'txn', watchers: 1 }, figures: ['writeP50', 'eventP50', 'cpu'] },
 };
 const V2_REQUESTS: Readonly<Record<string, Request>> = { set: { command: { mode: 'v2-set' }, figures: ['writeP50', 'cpu'] } };
@@ -29,6 +32,11 @@ export function ordinaryCases(): Readonly<Record<string, Case>> {
 	const v3 = ordinaryCase('etcd', V3_REQUESTS);
 	const v2 = ordinaryCase('etcd-3.4', V2_REQUESTS);
 	return { ordinary: v3, 'ordinary-tls': { ...v3, hasTls: true }, 'ordinary-v2': v2, 'ordinary-v2-tls': { ...v2, hasTls: true } };
+}
+
+/** The part that the README and the performance page show. */
+export function publishedOrdinaryCase(): Case {
+	return { ...ordinaryCase('etcd', PUBLISHED_REQUESTS), systems: COMPARED, runs: RUNS };
 }
 
 function ordinaryCase(etcd: string, kinds: Readonly<Record<string, Request>>): Case {

@@ -44,12 +44,15 @@ test('bench: figures: failed requests and unfinished lists are shown', () => {
 	]);
 });
 
-test('bench: figures: the README lists a lower latency as a gain, and a longer pause as a loss', () => {
+test('bench: figures: the README calls a lower latency better, and a longer pause worse', () => {
 	const runs = [...runsOf('distance/follower-put', 'etcd', 'writeP50', [2]), ...runsOf('lost-machine/auto', 'own', 'longestGap', [2])];
-	const rows = render(runs)['README.md'].match(/^\| .*\]\(.*$/gm);
-	match(rows[0], /^\| \*\*Gains\*\* \| .*at a follower.* \| 2\.00 ms \| 1\.00 ms \|$/);
-	match(rows[1], /^\| \*\*Similar\*\* /);
-	match(rows.at(-1), /^\| \*\*Losses\*\* \| .*machine is lost.* \| 1\.00 ms \| 2\.00 ms \|$/);
+	const readme = render(runs)['README.md'];
+	match(readme, /^\| .*at a follower.* \| 2\.00 ms \| 1\.00 ms \| \*\*better\*\* \|$/m);
+	match(readme, /^\| .*machine is lost.* \| 1\.00 ms \| 2\.00 ms \| \*\*worse\*\* \|$/m);
+});
+
+test("bench: figures: the README begins with the leader's latency at ordinary load", () => {
+	match(render()['README.md'].match(/^\| .*\]\(.*$/m)[0], /at the leader .*#the-leader-at-ordinary-load.* \| similar \|$/);
 });
 
 test('bench: figures: the README has the scaling of the mix with four API workers', () => {
@@ -57,15 +60,14 @@ test('bench: figures: the README has the scaling of the mix with four API worker
 	match(render(runs)['README.md'], /four API workers has\n\*\*2\.8 times\*\*/);
 });
 
-test('bench: figures: the README lists a large difference as uncertain if one run contradicts it', () => {
+test('bench: figures: the README calls a result too noisy if the runs contradict each other', () => {
 	for (const etcdGaps of [
 		[9, 9, 1],
 		[1, 1, 9],
+		[1, 2, 9],
 	]) {
 		const runs = [...runsOf('lost-machine/auto', 'etcd', 'longestGap', etcdGaps), ...runsOf('lost-machine/auto', 'own', 'longestGap', [2, 2, 2])];
-		const readme = render(runs)['README.md'];
-		match(readme, /^\| \*\*Uncertain\*\* \| .*machine is lost/m);
-		doesNotMatch(readme, /Gains|Losses/);
+		match(render(runs)['README.md'], /machine is lost.* \| too noisy to tell \|$/m);
 	}
 });
 
