@@ -76,7 +76,7 @@ func (d *driver) runMix(c command) result {
 	var compactionError error
 	group.Go(func() { lists = d.listRegularly(l) })
 	if !c.KeepsHistory {
-		group.Go(func() { compactionError = d.compactRegularly(l) })
+		group.Go(func() { compactionError = d.compactRegularly(l, ws) })
 	}
 	d.run(l, d.objects.send)
 	group.Wait()
@@ -228,8 +228,9 @@ func listPods(ctx context.Context, client *clientv3.Client, pageSize int64) list
 	}
 }
 
-// compactRegularly compacts once in a measured time of 5 to 10 s, and not at all in a shorter one.
-func (d *driver) compactRegularly(l *load) error {
+// compactRegularly compacts once in a measured time of 5 to 10 s, and not at all in a shorter one. A compaction waits
+// for watchers that lag, so that an overloaded machine gives a high event latency instead of no result.
+func (d *driver) compactRegularly(l *load, ws *watchers) error {
 	offset := compactionOffset
 	if seconds(l.Seconds) < compactionInterval {
 		offset -= listInterval
@@ -239,7 +240,11 @@ func (d *driver) compactRegularly(l *load) error {
 	}
 	for due := l.begin.Add(offset); l.sleepUntil(due.Add(-historyKept)); due = due.Add(compactionInterval) {
 		revision := l.newest.Load()
-		if !l.sleepUntil(due) {
+		isRunning := l.sleepUntil(due)
+		for isRunning && !ws.haveReached(revision) {
+			isRunning = l.sleepUntil(time.Now().Add(progressInterval))
+		}
+		if !isRunning {
 			break
 		}
 		if err := d.compact(revision, l.command); err != nil {

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -88,6 +89,14 @@ func (w *watcher) receive(response clientv3.WatchResponse, needsPrevious bool) e
 		w.revision, w.arrivals[revision] = revision, now
 	}
 	return nil
+}
+
+func (ws *watchers) haveReached(revision int64) bool {
+	return !slices.ContainsFunc(ws.all, func(w *watcher) bool {
+		w.mutex.Lock()
+		defer w.mutex.Unlock()
+		return w.revision < revision
+	})
 }
 
 // finish waits until every watcher has received the event of every acknowledged write, and returns the latencies.
