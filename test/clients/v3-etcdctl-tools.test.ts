@@ -128,10 +128,11 @@ function checks(): void {
 
 	test('clients: etcdctl check: perf prints its verdicts, and no request fails', async () => {
 		const { stdout, stderr } = await check('perf', '--load', 's', '--auto-compact', '--auto-defrag');
-		const verdicts = stdout.match(/(?:PASS|FAIL)[:\n].*/g) ?? [];
+		// etcdctl prints no FAIL before a latency that is too high.
+		const verdicts = stdout.match(/^(?:PASS: |FAIL: )?(?:Throughput|Slowest|Stddev).*/gm) ?? [];
 		console.log(`figure: check perf: ${verdicts.join('; ')}`);
 		// The verdicts need not be PASS, because the machine may be busy with other work.
-		assert.equal(verdicts.filter((line) => /: (?:Throughput|Slowest|Stddev)/.test(line)).length, 3, `${stdout}\n${stderr}`);
+		assert.equal(verdicts.length, 3, `${stdout}\n${stderr}`);
 		assert.ok(!stdout.includes('too many errors'), stdout);
 	});
 }
